@@ -4,8 +4,9 @@
  */
 import { formatReply } from "../client/client.ts";
 import type { TlsTarget } from "../client/tls-target.ts";
-import { itemsOf, ReplyError } from "../reply.ts";
-import { askRedis, findPrimaries, type RedisConnectionOptions } from "./fetch-dumps.ts";
+import { openRedis, type RedisAddress } from "../redis/connection.ts";
+import { itemsOf } from "../reply.ts";
+import { findPrimaries } from "./fetch-dumps.ts";
 
 export interface WritesVerdict {
   readonly hasWrites: boolean;
@@ -35,13 +36,13 @@ export async function watchWrites(url: string, tls: TlsTarget | undefined): Prom
   };
 }
 
-/** Includes the writes of scripts and transactions. NaN if the server does not tell. */
-async function countWrites(redis: RedisConnectionOptions): Promise<number> {
-  const info = formatReply(await askRedis(redis, ["INFO", "commandstats"]));
+/** Includes the writes of scripts and transactions. NaN, or a rejection, if the server does not tell. */
+async function countWrites(redis: RedisAddress): Promise<number> {
+  await using client = await openRedis(redis);
+  const info = formatReply(await client.call("INFO", "commandstats"));
   const stats = [...info.matchAll(/^cmdstat_(.+?):calls=(\d+)/gm)];
   if (stats.length === 0) return Number.NaN;
-  const commands = await askRedis(redis, ["COMMAND", "INFO", ...stats.map(([, name]) => name as string)]);
-  if (commands instanceof ReplyError) return Number.NaN;
+  const commands = await client.call("COMMAND", "INFO", ...stats.map(([, name]) => name as string));
   const isWrite = itemsOf(commands).map((command) =>
     itemsOf(itemsOf(command)[2] ?? null)
       .map(formatReply)

@@ -58,6 +58,11 @@ export class Client implements AsyncDisposable {
     socket.on("timeout", () => this.#fail(`${addressOf(target)} did not answer within ${target.timeoutMs} ms.`));
   }
 
+  /** Takes over a socket that is connected. */
+  static over(socket: Socket, target: Target): Client {
+    return new Client(socket, target);
+  }
+
   static async open(target: Target): Promise<Client> {
     const client = new Client(await dial(target), target);
     try {

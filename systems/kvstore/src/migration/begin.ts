@@ -1,0 +1,51 @@
+/** Puts all shards of a store into import mode. */
+import { randomBytes } from "node:crypto";
+import type { Target } from "../client/client.ts";
+import { KvStoreError } from "../errors.ts";
+import { type ImportClient, openImportClients } from "./import-client.ts";
+
+export interface BeginOptions {
+  readonly target: Target;
+  /** Shown to operators, so it must hold no password. */
+  readonly source: string;
+  /** Deletes the keys that the store has. A safety copy is the caller's job. */
+  readonly replace?: boolean | undefined;
+}
+
+export interface BegunMigration {
+  readonly id: string;
+  /** False if it was under way already. */
+  readonly isNew: boolean;
+}
+
+export const randomId = (): string => randomBytes(8).toString("hex");
+
+/** May be repeated, and then completes an earlier call. Rejects with `refused` if the store has keys, or moves slots. */
+export async function beginMigration(options: BeginOptions): Promise<BegunMigration> {
+  const shards = await openImportClients(options.target);
+  try {
+    return await beginOn(shards, options);
+  } finally {
+    for (const shard of shards) await shard[Symbol.asyncDispose]();
+  }
+}
+
+async function beginOn(shards: readonly ImportClient[], options: BeginOptions): Promise<BegunMigration> {
+  const { source, replace = false } = options;
+  const states = await Promise.all(shards.map(async (shard) => ({ shard, ...(await shard.status()) })));
+  const serving = states.filter(({ record }) => record?.phase !== "importing");
+  const first = states[0]?.record;
+  const running = first?.phase === "importing" ? first.id : undefined;
+  if (!running && serving.length < shards.length) {
+    const command = first?.phase === "finished" ? "cutover" : "abort";
+    throw refusal(`The last migration has not ended on all shards. Run: kvstore migrate ${command}`);
+  }
+  // Each shard checks this too, but the empty ones would have stopped serving by then.
+  const keys = serving.reduce((sum, state) => sum + state.keys, 0);
+  if (keys > 0 && !replace) throw refusal(`The store is not empty (keys: ${keys}). To delete its data, add --replace`);
+  const id = running ?? randomId();
+  for (const { shard } of serving) await shard.begin(id, { source, replace });
+  return { id, isNew: !running };
+}
+
+const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why}. Nothing was changed.`);

@@ -1,0 +1,35 @@
+/** All that the follower uses of the world. follow.ts supplies sockets, files and timers; a simulation its own. */
+import type { RedisAddress } from "../../redis/connection.ts";
+import type { ReplicaLink } from "../../redis/replica-link.ts";
+import type { ImportClient } from "../import-client.ts";
+import type { SourceTopology } from "../source.ts";
+import type { FollowEvent } from "./events.ts";
+import type { History } from "./resume.ts";
+import type { KeysOf } from "./router.ts";
+import type { SpoolFiles } from "./spool.ts";
+
+export type Shard = Pick<ImportClient, "shard" | "slots" | "status" | "restart" | "apply" | "note">;
+
+export type Link = Pick<ReplicaLink, "psync" | "dump" | "read" | "acknowledge"> & Disposable;
+
+export interface Source {
+  topology(signal: AbortSignal): Promise<SourceTopology>;
+  /** Rejects with `connection` unless the node is a primary that has loaded its data. */
+  history(node: RedisAddress, signal: AbortSignal): Promise<History>;
+  connect(node: RedisAddress, signal: AbortSignal): Promise<Link>;
+}
+
+export interface Environment {
+  readonly source: Source;
+  /** They retry through the store's failovers by themselves. */
+  readonly shards: readonly Shard[];
+  readonly keysOf: KeysOf;
+  readonly skipsUnsupported: boolean;
+  /** The files of these streams, in their order. Closes those of the last call, and removes those of other streams. */
+  openSpools(streams: readonly string[]): Promise<readonly SpoolFiles[]>;
+  randomId(): string;
+  now(): number;
+  /** Resolves with false if the signal aborts. */
+  pause(ms: number, signal: AbortSignal): Promise<boolean>;
+  onEvent(event: FollowEvent): void;
+}

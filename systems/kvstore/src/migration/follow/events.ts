@@ -1,0 +1,37 @@
+/** What the follower reports while it runs. */
+import type { Progress } from "../progress.ts";
+
+export type FollowEvent =
+  /** The store is empty, and the dumps are asked for. Only the first copy has no reason. */
+  | { readonly kind: "copying"; readonly reason: string | undefined }
+  /** A primary goes on where its stream broke off, or all of its dump is in the store. */
+  | { readonly kind: "resumed" | "copied"; readonly source: string }
+  | { readonly kind: "retrying" | "skipped"; readonly message: string }
+  /** Once a second. */
+  | ({ readonly kind: "progress" } & Progress);
+
+export function describeEvent(event: FollowEvent): string {
+  switch (event.kind) {
+    case "copying":
+      return event.reason ? `Copying anew, because ${event.reason}.` : "Copying the source.";
+    case "resumed":
+      return `Resumed the stream of ${event.source}.`;
+    case "copied":
+      return `Copied ${event.source}. Following its writes.`;
+    case "retrying":
+      return `Retrying: ${event.message}`;
+    case "skipped":
+      return `Skipped: ${event.message}`;
+    case "progress":
+      return describeProgress(event);
+  }
+}
+
+const mebibytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
+function describeProgress({ phase, keys, loadedBytes, dumpBytes, lagBytes }: Progress): string {
+  if (phase === "receiving") return `Receiving the dump: ${mebibytes(dumpBytes)}.`;
+  if (phase === "following") return `Following: ${lagBytes} bytes to apply.`;
+  const percent = Math.floor((100 * loadedBytes) / dumpBytes);
+  return `Copying: ${keys} keys, ${percent}% of ${mebibytes(dumpBytes)}. Later writes: ${mebibytes(lagBytes)}.`;
+}

@@ -1,0 +1,33 @@
+/** The follower meets a failure in one of three ways: it tries again, it copies anew, or it stops. */
+import { KvStoreError } from "../../errors.ts";
+import { ImportError, type ImportRefusal } from "../import-client.ts";
+
+/** The stream can't bring the store up to date, but a new dump can. The message continues "Copying anew, because". */
+export class CopyAnew extends KvStoreError {
+  constructor(reason: string) {
+    super("refused", reason);
+  }
+}
+
+/** The source has data, or made a write, that the store can't take. Resuming would meet it again. */
+export const cannotCarry = (what: string, cause?: unknown): KvStoreError =>
+  new KvStoreError(
+    "refused",
+    `The migration stopped: ${what.replace(/\.$/, "")}. The source is unharmed. ` +
+      "Remove the cause, run `kvstore migrate abort`, and begin again.",
+    { cause },
+  );
+
+export const isRefusal = (error: unknown, ...reasons: readonly ImportRefusal[]): error is ImportError =>
+  error instanceof ImportError && reasons.includes(error.reason);
+
+/** Whether somebody else has changed the shard's record, which must then be read again. */
+export const isConflict = (error: unknown): boolean =>
+  isRefusal(error, "position", "other-import", "finished", "aborted");
+
+const TRANSIENT_REPLY = /: (LOADING|BUSY|NOMASTERLINK|MASTERDOWN|CLUSTERDOWN|ERR max number of clients|ERR BGSAVE)/;
+
+/** Whether a failure of the source may pass by itself. */
+export const isTransient = (error: unknown): boolean =>
+  error instanceof KvStoreError &&
+  (error.code === "connection" || (error.code === "refused" && TRANSIENT_REPLY.test(error.message)));

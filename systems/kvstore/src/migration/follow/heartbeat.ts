@@ -1,0 +1,36 @@
+/** Sums up the streams for the follower's heartbeat. */
+import type { Heartbeat, Progress } from "../progress.ts";
+import type { Stream } from "./stream.ts";
+
+const PHASES = ["receiving", "copying", "following"] as const;
+
+/** Together they keep the heartbeat within the size of a note. */
+const MAX_MESSAGE_LENGTH = 1000;
+const MAX_SOURCES_LENGTH = 8000;
+
+/** The phase is that of the stream that is furthest behind. */
+export function sumOf(streams: readonly Stream[]): Progress {
+  const all = streams.map(({ progress }) => progress);
+  const sum = (field: Exclude<keyof Progress, "phase">): number => all.reduce((total, one) => total + one[field], 0);
+  return {
+    phase: PHASES.find((phase) => all.some((one) => one.phase === phase)) ?? "receiving",
+    keys: sum("keys"),
+    loadedBytes: sum("loadedBytes"),
+    dumpBytes: sum("dumpBytes"),
+    lagBytes: sum("lagBytes"),
+  };
+}
+
+export function heartbeatText(
+  streams: readonly Stream[],
+  { reason, problem, isStopped }: Pick<Heartbeat, "reason" | "problem" | "isStopped">,
+): string {
+  const sources = Object.fromEntries(streams.map(({ name, receiver }) => [name, receiver.source]));
+  return JSON.stringify({
+    ...sumOf(streams),
+    sources: JSON.stringify(sources).length > MAX_SOURCES_LENGTH ? {} : sources,
+    reason: reason?.slice(0, MAX_MESSAGE_LENGTH),
+    problem: problem && { ...problem, message: problem.message.slice(0, MAX_MESSAGE_LENGTH) },
+    isStopped,
+  } satisfies Heartbeat);
+}

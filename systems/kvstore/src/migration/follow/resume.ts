@@ -1,0 +1,61 @@
+/** Decides where a stream goes on after a break. */
+import type { ReplicationPoint } from "../../redis/replica-link.ts";
+import type { Position } from "../progress.ts";
+import type { SpoolContent } from "./spool.ts";
+
+export type ResumePlan =
+  /** The spool has all that the shards lack, up to its end. */
+  | { readonly kind: "keep-spool" }
+  | { readonly kind: "new-spool"; readonly from: ReplicationPoint }
+  | { readonly kind: "copy-anew" };
+
+/** `positions` has one item for each shard, and `copy` is the id of their import. */
+export function planResume(
+  copy: string,
+  positions: readonly (Position | undefined)[],
+  spool: SpoolContent | undefined,
+): ResumePlan {
+  if (spool?.copy === copy && positions.every((position) => canFeed(spool, position))) return { kind: "keep-spool" };
+  const following = positions.filter((position): position is Position => position?.phase === "following");
+  if (following.length < positions.length) return { kind: "copy-anew" };
+  const byOffset = following.toSorted((a, b) => a.offset - b.offset);
+  const [lowest, highest] = [byOffset[0], byOffset.at(-1)] as [Position, Position];
+  // The history of the highest position includes all others, even if they know it by an earlier name.
+  return { kind: "new-spool", from: { replid: highest.replid, offset: lowest.offset } };
+}
+
+function canFeed(spool: SpoolContent, position: Position | undefined): boolean {
+  // Another follower may have taken the other branch of a failover, which has other bytes at the same offsets.
+  if (position && position.spool !== spool.id) return false;
+  return position?.phase === "following" ? spool.start <= position.offset : spool.hasDump;
+}
+
+/** What a primary knows of its past. */
+export interface History extends ReplicationPoint {
+  /** Where it branched off its former primary. */
+  readonly fork: ReplicationPoint;
+  /** The lowest offset from which a replica can go on. Undefined without a backlog. */
+  readonly backlogStart: number | undefined;
+}
+
+/** From INFO replication, in which two fields name the next byte instead of the last. */
+export const historyIn = (info: Readonly<Record<string, string>>): History => ({
+  replid: info.master_replid ?? "",
+  offset: Number(info.master_repl_offset),
+  fork: { replid: info.master_replid2 ?? "", offset: Number(info.second_repl_offset) - 1 },
+  backlogStart: info.repl_backlog_active === "1" ? Number(info.repl_backlog_first_byte_offset) - 1 : undefined,
+});
+
+export const BACKLOG_OVERRUN = "no longer has the missed writes in its backlog (raise repl-backlog-size)";
+
+/**
+ * Why the primary can't send what follows `from`; undefined if it can. PSYNC alone would not tell: it checks only
+ * `from`, and a shard at `highestOffset` may have writes that a failover has lost.
+ */
+export function whyNotResumable(history: History, from: ReplicationPoint, highestOffset: number): string | undefined {
+  const shared = [history, history.fork].find(({ replid }) => replid === from.replid);
+  if (!shared) return "has another replication ID: it was restarted or replaced, or has freed its backlog";
+  const lostBytes = Math.max(from.offset, highestOffset) - shared.offset;
+  if (lostBytes > 0) return `lost ${lostBytes} bytes of writes in a failover or restart`;
+  return history.backlogStart === undefined || from.offset < history.backlogStart ? BACKLOG_OVERRUN : undefined;
+}

@@ -1,0 +1,79 @@
+/** The follower's folder. Each stream has a subfolder `spool-STREAM`, with `dump.rdb` and a log. */
+import { createReadStream, existsSync } from "node:fs";
+import { mkdir, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
+import { lockFolder, openWal, type Wal, WalError } from "@coracle/wal";
+import { KvStoreError } from "../../errors.ts";
+import type { SpoolFiles } from "./spool.ts";
+
+const MAX_SEGMENT_BYTES = 16 * 1024 * 1024;
+/** Nothing else in the folder is ever removed. */
+const SPOOL_NAME = /^spool-slots-[\da-f-]+$/;
+
+export class SpoolFolder implements AsyncDisposable {
+  readonly #dir: string;
+  readonly #maxBytes: number;
+  readonly #unlock: () => Promise<void>;
+  readonly #logs: Wal[] = [];
+
+  private constructor(dir: string, maxBytes: number, unlock: () => Promise<void>) {
+    this.#dir = dir;
+    this.#maxBytes = maxBytes;
+    this.#unlock = unlock;
+  }
+
+  /** The logs share `maxBytes` evenly. Rejects with `locked` if another follower uses the folder. */
+  static async lock(dir: string, maxBytes: number): Promise<SpoolFolder> {
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    const unlock = await lockFolder(dir).catch((cause: unknown) => {
+      throw cause instanceof WalError ? new KvStoreError("locked", cause.message, { cause }) : cause;
+    });
+    return new SpoolFolder(dir, maxBytes, unlock);
+  }
+
+  /** Closes the files of the last call, and removes those of other streams. */
+  async open(streams: readonly string[]): Promise<readonly SpoolFiles[]> {
+    const names = streams.map((stream) => `spool-${stream}`);
+    await this.removeAllBut(names);
+    const spools: SpoolFiles[] = [];
+    for (const name of names) spools.push(await this.#openOne(join(this.#dir, name), this.#maxBytes / names.length));
+    return spools;
+  }
+
+  async removeAllBut(names: readonly string[]): Promise<void> {
+    await this.#closeLogs();
+    for (const name of await readdir(this.#dir))
+      if (SPOOL_NAME.test(name) && !names.includes(name)) await rm(join(this.#dir, name), { recursive: true });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#closeLogs().finally(this.#unlock);
+  }
+
+  async #closeLogs(): Promise<void> {
+    for (const log of this.#logs.splice(0)) await log.close();
+  }
+
+  async #openOne(dir: string, maxBytes: number): Promise<SpoolFiles> {
+    const options = { dir: join(dir, "log"), segmentBytes: Math.min(MAX_SEGMENT_BYTES, Math.ceil(maxBytes / 4)) };
+    const log = await openWal(options).catch(async (error: unknown) => {
+      if (!(error instanceof WalError && error.code === "corrupt")) throw error;
+      // A damaged spool is no worse than a lost one.
+      await rm(dir, { recursive: true });
+      return openWal(options);
+    });
+    // A full disk should stop the follower by name, and not stall it.
+    log.stopRetrying();
+    this.#logs.push(log);
+    const dump = join(dir, "dump.rdb");
+    return {
+      log,
+      maxBytes,
+      hasDump: async () => existsSync(dump),
+      saveDump: (chunks) => replaceFile(dump, chunks),
+      readDump: () => createReadStream(dump),
+      removeDump: () => rm(dump, { force: true }),
+    };
+  }
+}
