@@ -40,6 +40,8 @@ export const HASHES: Table = {
     ["1", "HEXPIRE expiring <call> FIELDS 1 <member>"],
     ["1", "HPEXPIRE expiring <call> FIELDS 1 <member>"],
     ["1", "HEXPIREAT expiring 40<call> FIELDS 1 <member>"],
+    ["1", "HGETEX expiring EX <call> FIELDS 1 <member>"],
+    ["1", "HGETDEL expiring FIELDS 1 <member>; HSETEX expiring EX <call> FIELDS 1 <member> 1"],
     ["1", "HPERSIST expiring FIELDS 1 <member>; HPEXPIREAT expiring 40000<call> FIELDS 1 <member>"],
     ...WHOLE_VALUE,
   ],

@@ -5,6 +5,8 @@ import { commandsIn, FORM, member, repeat, type Table } from "./template.ts";
 const entries = (key: string, n: number) =>
   Array.from({ length: n }, (_, i) => ["XADD", key, `${i}-1`, "name", member(i), "count", `${i}`]);
 
+const NEW_JOB = "XADD jobs <call>-1 name value; XREADGROUP GROUP g c STREAMS jobs >";
+
 export const STREAMS: Table = {
   name: "stream",
   unit: "entries",
@@ -35,6 +37,21 @@ export const STREAMS: Table = {
     ["1", "XADD b MAXLEN ~ <n> <call>-1 name value"],
     ["1", "XADD b <call>-1 name value; XTRIM b MAXLEN <n>", { before: "XTRIM b MAXLEN <n>" }],
     ["1", "XADD b <call>-1 name value; XDEL b <call>-1"],
+    [
+      "1",
+      "XADD b <call>-1 name value; XDELEX b DELREF IDS 1 <call>-1",
+      { ...FORM, peer: "XADD b <call>-1 name value; XDEL b <call>-1" },
+    ],
+    [
+      "1",
+      `${NEW_JOB}; XACKDEL jobs g IDS 1 <call>-1`,
+      { ...FORM, peer: `${NEW_JOB}; XACK jobs g <call>-1; XDEL jobs <call>-1` },
+    ],
+    [
+      "1",
+      "XNACK a g FAIL IDS 1 <id>; XCLAIM a g c 0 <id> JUSTID",
+      { peer: "XACK a g <id>; XCLAIM a g c 0 <id> FORCE JUSTID" },
+    ],
     ["1", "XSETID b <call>-1"],
     ["1", "XGROUP SETID b g $"],
     ["1", "XGROUP CREATE b new $; XGROUP DESTROY b new"],

@@ -38,9 +38,20 @@ describe("a command", () => {
     ).toEqual([...["+OK", moved(), ":2", moved(), "$1 2"], ...[moved(), moved(), moved()]]);
   });
 
+  it("finds its keys among values and options", async () => {
+    const lines = [
+      "msetex 2 b a {b}2 c nx",
+      "delex b ifeq a",
+      "msetex 1 a b",
+      "xreadgroup group g c claim 1 streams a >",
+    ];
+    expect(await runCommands(...lines)).toEqual([":1", ":1", moved(), moved()]);
+  });
+
   it("may have several keys only if they are in one slot", async () => {
     const refused = [
       "mset b 1 c 2",
+      "msetex 2 b 1 c 2 ex 9",
       "del a b",
       "rename b c",
       "zunionstore b 1 c",

@@ -24,6 +24,7 @@ import {
   DATABASES_VERSION,
   IMPORT_VERSION,
   INTEGRITY_VERSION,
+  REDIS_8_VERSION,
   SETTINGS_VERSION,
   SHARDS_VERSION,
   SPLIT_STRINGS_VERSION,
@@ -67,6 +68,15 @@ export function checkDatabasesFormat(backend: Backend): ReplyError | undefined {
   const { store } = backend;
   if (store.reader().hasDatabases) return undefined;
   return checkNewFormat(backend, DATABASES_VERSION, store.hasHadDatabases, "a database other than 0");
+}
+
+/** Refuses the commands and options of Redis 8 and Valkey 9. Their first use sets the mark (store/edits.ts). */
+export function checkRedis8Version(backend: Backend, maySplitStrings: boolean): ReplyError | undefined {
+  const isMarked = hasSplitStrings(backend.store.reader().parts);
+  if (isMarked || maySplitStrings) return checkNewFormat(backend, REDIS_8_VERSION, isMarked, "this command");
+  return new ReplyError(
+    "ERR this command would end the way back to release 0.1.0; remove SPLIT_STRINGS=false to allow it. Nothing was changed",
+  );
 }
 
 /** Refuses a command that upgrades the data format (store/format-mark.ts) until all members can read that format. */

@@ -164,7 +164,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     for (const connection of connections.values()) connection.retire();
   };
   const splitter = new StringSplitter(options.backend, context.proposer, () => !!stopped || context.pause.isOn);
-  if (options.splitStrings ?? true) {
+  if (context.maySplitStrings) {
     options.backend.store.ownership.space.onSplitSuggested = splitter.suggest;
     context.proposer.takePrerequisite = splitter.upgradeBefore;
   }
@@ -268,6 +268,7 @@ function contextOf(
     query,
     findCommand,
     proposer,
+    maySplitStrings: options.splitStrings ?? true,
     flusher: new ReplyFlusher(),
     inputBudget: new InputBudget(options.maxInputBytes ?? defaultInputBudgetBytes()),
     outputBudget: new OutputBudget(workLimits.maxBytes / 2, () => {

@@ -42,14 +42,19 @@ const OPERATION_BOUNDS: Readonly<Record<Exclude<OperationName, "edit" | "query" 
   },
 };
 
+/** Edits that may replace or remove the string at their key. */
+const STRING_EDITS = ["set-if", "delex", "delifeq", "increx"];
+
 const EDIT_BOUNDS: ReadonlyMap<string, CostBound> = new Map([
   ...`hset hmset hsetnx hdel hincrby hincrbyfloat hexpire hpexpire hexpireat hpexpireat hpersist
-    sadd srem smove zadd zincrby zrem geoadd`
+    hsetex sadd srem smove zadd zincrby zrem geoadd`
     .split(/\s+/)
     .map((name) => [name, "members"] as const),
-  ..."lpush rpush lpushx rpushx xack xdel xsetid note clear-keys".split(" ").map((name) => [name, "request"] as const),
+  ..."lpush rpush lpushx rpushx xack xnack xdel xsetid note clear-keys"
+    .split(" ")
+    .map((name) => [name, "request"] as const),
   ...["restore-consumer", "restore-pending", "restore-new"].map((name) => [name, "request"] as const),
-  ["pfadd", "value"],
+  ...["pfadd", ...STRING_EDITS].map((name) => [name, "value"] as const),
   ["lpop", "items"],
   ["rpop", "items"],
   ["xadd", "trimming"],
@@ -207,6 +212,10 @@ export class CostEstimate {
   #valueCost(space: ReadableDatabase, { code, args }: DecodedOperation): number {
     const hasCommandName = code === OPERATIONS.edit.code || code === OPERATIONS.query.code;
     if (code === OPERATIONS.putIf.code) this.#trackStringLength(args[1]?.length ?? 0);
+    if (code === OPERATIONS.edit.code && STRING_EDITS.includes(text(args[0]))) {
+      this.#mayHaveReplaced = true;
+      this.#trackStringLength(args[2]?.length ?? 0);
+    }
     if (code === OPERATIONS.append.code) this.#longestStringBytes += args[1]?.length ?? 0;
     const end =
       code === OPERATIONS.setBit.code
@@ -220,7 +229,7 @@ export class CostEstimate {
     if (splitBytes > 0 && PATCH_CODES.has(code) && !this.#mayHaveReplaced)
       return PIECE_BYTES + Math.max(0, end - splitBytes);
     const rowBytes = this.#longestStringBytes + (stored?.length ?? 0);
-    // PFADD, whose value may have grown to a piece meanwhile.
+    // An edit may read the whole value. That of PFADD may have grown to a piece meanwhile.
     if (code === OPERATIONS.edit.code) return rowBytes + Math.max(splitBytes, PIECE_BYTES) + OBJECT_BYTES * args.length;
     const mayReadAll = hasCommandName || code === OPERATIONS.take.code || code === OPERATIONS.putIf.code;
     return rowBytes + (mayReadAll ? splitBytes : Math.min(splitBytes, PIECE_BYTES));

@@ -5,7 +5,7 @@
  *
  * A number is `mantissa * 2^exponent`.
  */
-interface LongDouble {
+export interface LongDouble {
   readonly mantissa: bigint;
   readonly exponent: number;
 }
@@ -26,6 +26,8 @@ const MAX_DECIMAL_EXPONENT = 3 * MAX_TEXT;
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/;
 const INFINITE = /^[+-]?inf(inity)?$/i;
 
+export const MAX: LongDouble = { mantissa: 2n ** BigInt(PRECISION_BITS) - 1n, exponent: MAX_EXPONENT - PRECISION_BITS };
+
 export type Sum = string | "not a number" | "infinite";
 
 /** The sum as text. The arguments may themselves be infinite. */
@@ -33,15 +35,28 @@ export function addDecimals(left: string, right: string): Sum {
   const [a, b] = [parse(left), parse(right)];
   if (a === undefined || b === undefined) return "not a number";
   if (a === "infinite" || b === "infinite") return "infinite";
+  const sum = add(a, b);
+  return sum ? format(sum) : "infinite";
+}
+
+/** Undefined if the sum is too large for the format. */
+export function add(a: LongDouble, b: LongDouble): LongDouble | undefined {
   const exponent = Math.min(a.exponent, b.exponent);
   const sum = round(align(a, exponent) + align(b, exponent), 1n, exponent);
-  return sum === "infinite" ? sum : format(sum);
+  return sum === "infinite" ? undefined : sum;
 }
+
+export function isLess(a: LongDouble, b: LongDouble): boolean {
+  const exponent = Math.min(a.exponent, b.exponent);
+  return align(a, exponent) < align(b, exponent);
+}
+
+export const negated = ({ mantissa, exponent }: LongDouble): LongDouble => ({ mantissa: -mantissa, exponent });
 
 const align = ({ mantissa, exponent }: LongDouble, to: number): bigint => mantissa << BigInt(exponent - to);
 
 /** Undefined for text that is not a number, or that is not zero but too small for the format. */
-function parse(text: string): LongDouble | "infinite" | undefined {
+export function parse(text: string): LongDouble | "infinite" | undefined {
   if (text.length > MAX_TEXT) return undefined;
   if (INFINITE.test(text)) return "infinite";
   const [, sign, whole = "", fraction = "", power = "0"] = DECIMAL.exec(text) ?? [];
@@ -82,7 +97,7 @@ function nearest(top: bigint, bottom: bigint): bigint {
 }
 
 /** Omits trailing zeros, and the sign of a zero. */
-function format({ mantissa, exponent }: LongDouble): string {
+export function format({ mantissa, exponent }: LongDouble): string {
   const magnitude = (mantissa < 0n ? -mantissa : mantissa) * UNIT;
   const scaled = exponent >= 0 ? magnitude << BigInt(exponent) : nearest(magnitude, 1n << BigInt(-exponent));
   const fraction = String(scaled % UNIT)

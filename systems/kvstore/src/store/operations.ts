@@ -28,8 +28,9 @@ import { withTemporaryMemory } from "./meter.ts";
 import { addFloats, parseInteger } from "./numbers.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { changeSlots } from "./slots/change.ts";
+import { putKeepingExpiry } from "./strings/conditions.ts";
 import { moveValue, patchString, putExpiry, putString, splitStrings } from "./strings/write.ts";
-import { expiryIn, isCollection, storedValue, valueIn, withExpiry } from "./value.ts";
+import { expiryIn, isCollection, storedValue, valueIn } from "./value.ts";
 import { encodeGuards, GUARDS_CODE, guardsHold, type WatchGuard } from "./watch-guards.ts";
 
 type Run = (space: Keyspace, args: Args, query: Query) => Reply;
@@ -62,7 +63,7 @@ function putIf(space: Keyspace, args: Args): Reply {
   const old = flags === "N" ? peek(space, key) : space.get(key);
   const before = old && flags.includes("G") ? stringIn(space.parts, old) : null;
   const shouldSet = !(flags.includes("N") && old) && !(flags.includes("X") && !old);
-  if (shouldSet && flags.includes("K")) putString(space, key, withExpiry(arg(args, 1), old && expiryIn(old)));
+  if (shouldSet && flags.includes("K")) putKeepingExpiry(space, key, arg(args, 1), old);
   else if (shouldSet) putString(space, key, arg(args, 1));
   if (flags.includes("G")) return before;
   return shouldSet ? OK : null;

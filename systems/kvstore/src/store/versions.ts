@@ -22,4 +22,6 @@ export const SPLIT_STRINGS_VERSION = 9;
 export const IMPORT_VERSION = 10;
 /** CONFIG values and the stamps of settings (settings.ts), which the FLUSHALL of earlier versions would remove. */
 export const SETTINGS_VERSION = 11;
-export const COMMANDS_VERSION = SETTINGS_VERSION;
+/** The data commands of Redis 8 and Valkey 9 (edits.ts). */
+export const REDIS_8_VERSION = 12;
+export const COMMANDS_VERSION = REDIS_8_VERSION;

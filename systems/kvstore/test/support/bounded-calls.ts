@@ -27,6 +27,7 @@ export const WALKING_READS = lines(`
 /** Reads whose cost follows from their request, or from one string. */
 export const SMALL_READS = lines(`
   get big | read big | strlen big | getrange big 0 1 | substr big 0 1 | getbit big 0 | bitcount big | bitpos big 1
+  digest big
   bitfield_ro big get u8 0 | pfcount none | type big | ttl big | pttl big | expiretime big | pexpiretime big
   object encoding big | object refcount big | object idletime none | object freq none
   xinfo groups stream | xinfo consumers stream group
@@ -41,6 +42,7 @@ export const SMALL_READS = lines(`
 export const REFUSED_WRITES = lines(`
   set big x get | setnx big x | getset big x | getdel big | getex big ex 100000 | msetnx big x big y | incr big | decr big
   incrby big 1 | decrby big 1 | incrbyfloat big 1 | append big x | setrange new 10000000 x | setbit new 100000000 1
+  delex big ifdeq 0123456789abcdef | delifeq big x | increx big | msetex 2 big x big y keepttl
   bitop not new big | bitfield new set u8 100000000 1 | pfadd big x | pfmerge new big
   expire big 100000 | pexpire big 100000000 | expireat big 99999999999 | pexpireat big 99999999999000 | persist big
   rename big new | renamenx big new | copy list new | move big 1 | spop set 3000
@@ -65,6 +67,8 @@ export const SMALL_WRITES = lines(`
   hset hash a 1 | hmset hash a 1 | hsetnx hash b 1 | hincrby hash a 1 | hincrbyfloat hash a 1 | hdel hash a
   hexpire hash 100000 fields 1 b | hpexpire hash 100000000 fields 1 b | hexpireat hash 9999999999 fields 1 b
   hpexpireat hash 9999999999000 fields 1 b | hpersist hash fields 1 b
+  hsetex hash ex 100000 fields 1 a 1 | hgetex hash persist fields 1 a | hgetdel hash fields 1 a
+  xnack stream group fail ids 1 2-1 | xackdel stream group acked ids 1 2-1 | xdelex stream delref ids 1 3-1
   sadd set a | smove set other a | srem set a | lpush list a | rpush list a | lpushx list a | rpushx list a
   zadd zset 0 a | zincrby zset 1 a | zrem zset a | bzpopmin zset 1 | bzpopmax zset 1 | geoadd geo 1 1 a
   xclaim stream group other 0 1-1 | xack stream group 1-1 | xdel stream 1-1 | xsetid stream 99999-0

@@ -35,11 +35,17 @@ export const COMMAND_WORKLOADS = lines(`set L v; mset K a H b new c; set K v xx 
   zdiffstore new 2 Z Z0; zrangestore new Z 0 2; geoadd G 13 38 b; georadius G 13 38 500 km store L
   georadiusbymember G @0 500 km store new; geosearchstore new G frommember @0 byradius 500 km
   xadd X maxlen 2 9-0 f v; xadd new 1-0 f v; xdel X 2-0; xtrim X maxlen 1; xsetid X 99-0; xgroup create new g $ mkstream
+  set K v ifeq 1 keepttl; delex B ifne x; delifeq K 1; msetex 2 K a H b xx keepttl; increx K persist; bitop one L K B
+  hsetex H pxat ${FAR} fields 2 @1 x new y; hgetex H persist fields 1 @0; hgetdel H fields 2 @0 @1
+  hexpire H0 9000 fields 1 a nx; hpexpire H0 9000000 fields 1 a lt; hexpireat H 1 xx lt fields 1 @0; hpexpireat H0 1 fields 1 a nx
+  zunionstore new 1 Z0 aggregate count; zinterstore new 1 Z0 aggregate count; geosearchstore new G bypolygon 3 12 37 15 37 13 40
+  xadd X delref maxlen 2 9-0 f v; xtrim X maxlen 1 delref; xdelex X delref ids 1 1-0; xackdel X g ids 1 1-0; xnack X g fail ids 1 1-0
   xgroup destroy X g; xgroup delconsumer X g c; xack X g 1-0; xclaim X g d 0 1-0; xautoclaim X g d 0 0`);
 
 /** Operations that the server makes itself, each after a `!`. */
 export const INTERNAL_WORKLOADS = lines(`!edit xreadgroup X g d > 0 ""; !edit note \x02 mark name text; !edit clear-keys
   !edit restore-consumer X g d 1 1; !edit restore-pending X g c 2-0 1 1; !edit restore-new new
+  !edit xreadgroup-claim X g d > 0 "" 0
   !reap 100; !rewind 1; !split W; !query lrange L 0 -1`);
 
 export const BLOCKING_WORKLOADS = lines(`blpop L 0; brpop L 0; blmove L L2 left right 0; brpoplpush L new 0

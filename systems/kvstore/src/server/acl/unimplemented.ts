@@ -7,6 +7,8 @@ const UNIMPLEMENTED: ReadonlySet<string> = new Set([
   ..."restore-asking save shutdown slaveof sync".split(" "),
   ..."command|getkeysandflags latency|graph memory|doctor memory|malloc-stats memory|purge memory|stats".split(" "),
   ..."module|load module|loadex module|unload script|debug".split(" "),
+  ..."arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset".split(" "),
+  ..."arnext arop arring arscan arseek arset clusterscan commandlog hotkeys trimslots xcfgset xidmprecord".split(" "),
 ]);
 
 /** `name` is a command or `command|subcommand`. Only a `+` rule may name a first argument, as in `+debug|object`. */

@@ -8,7 +8,7 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { readFields } from "../../store/strings/bitfield.ts";
-import { bitIn, countOnes, firstBit } from "../../store/strings/bitmaps.ts";
+import { bitIn, countOnes, firstBit, V2_OPERATORS } from "../../store/strings/bitmaps.ts";
 import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readOnlyUnless } from "./edits.ts";
@@ -100,6 +100,7 @@ export const BIT_COMMANDS: readonly Command[] = [
     access: ["w", "r"],
     keys: [2, -1, 1],
     summary: "Stores the result of a bitwise operation.",
+    needsV2: ([operator]) => keyword(operator) in V2_OPERATORS,
   }),
   edit({
     name: "bitfield",

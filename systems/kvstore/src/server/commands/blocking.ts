@@ -23,6 +23,7 @@ import {
 import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
 import { type FirstAttempt, runPlanned, writeNow, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
+import type { WaitingCall } from "../session/waiters.ts";
 import { runUntilBlocked } from "./blocking-pipeline.ts";
 
 export interface BlockingRequest {
@@ -35,6 +36,7 @@ export interface BlockingRequest {
   readonly awaitedType?: string;
   /** Whether deleting a key also unblocks the client. */
   readonly wakesOnDelete?: boolean;
+  readonly schedule?: WaitingCall["schedule"];
   /** One attempt; undefined if there is nothing. A client that already waits ignores keys of other types. */
   take(session: Session, context: ExecutionContext, isWaiting: boolean): CommandResult | undefined;
   /** Runs instead if the first `take` is too slow for the event loop. Returns `timeoutReply` if there is nothing. */

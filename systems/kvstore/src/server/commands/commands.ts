@@ -14,6 +14,7 @@ import { blockingCommands } from "./blocking.ts";
 import { CLOCK_COMMAND } from "./clock.ts";
 import { CLUSTER_COMMANDS } from "./cluster.ts";
 import { commandCommand } from "./command.ts";
+import { CONDITIONAL_STRING_COMMANDS } from "./conditional-strings.ts";
 import { CONFIG_COMMAND } from "./config.ts";
 import { CONNECTION_COMMANDS } from "./connection.ts";
 import { DATABASE_COMMANDS } from "./databases.ts";
@@ -23,6 +24,7 @@ import { functionCommands } from "./functions.ts";
 import { GEO_COMMANDS } from "./geo.ts";
 import { HASH_COMMANDS } from "./hashes.ts";
 import { IMPORT_COMMAND } from "./import.ts";
+import { INCREX_COMMAND } from "./increx.ts";
 import { KEY_COMMANDS } from "./keys.ts";
 import { LCS_COMMAND } from "./lcs.ts";
 import { LEGACY_COMMANDS } from "./legacy.ts";
@@ -52,7 +54,14 @@ function withOneShape(commands: readonly Command[]): Command[] {
 }
 
 export const COMMANDS: readonly Command[] = withOneShape([
-  ...inGroup("string", ...STRING_COMMANDS, LCS_COMMAND, ...LEGACY_COMMANDS),
+  ...inGroup(
+    "string",
+    ...STRING_COMMANDS,
+    ...CONDITIONAL_STRING_COMMANDS,
+    INCREX_COMMAND,
+    LCS_COMMAND,
+    ...LEGACY_COMMANDS,
+  ),
   ...inGroup("bitmap", ...BIT_COMMANDS),
   ...inGroup("hash", ...HASH_COMMANDS),
   ...inGroup("set", ...SET_COMMANDS),

@@ -1,25 +1,37 @@
 /** Builds command table entries for writes to collections. The store implements them by name (store/edits.ts). */
+
 import { ReplyError } from "../../reply.ts";
+import { V2_SUFFIX } from "../../store/edit.ts";
 import { operationOn } from "../../store/operations.ts";
-import { COLLECTIONS_VERSION } from "../../store/versions.ts";
+import { COLLECTIONS_VERSION, REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 
-type EditDefinition = Omit<WriteCommand, "kind" | "plan"> & {
+type EditDefinition = Omit<WriteCommand, "kind" | "plan" | "minVersion"> & {
+  readonly minVersion?: number;
+  /** Whether the call has options that need `V2_SUFFIX`. */
+  readonly needsV2?: (args: Args) => boolean;
   /** Rewrites the arguments for the log, for commands that depend on chance or the clock, or returns an error. */
   readonly prepare?: (args: Args, now: number) => Args | ReplyError;
 };
 
 /** The log's operation has the command's name. By default the first argument is the only key. */
-export const edit = ({ prepare, ...definition }: EditDefinition): WriteCommand => {
+export const edit = ({
+  prepare,
+  needsV2,
+  minVersion = COLLECTIONS_VERSION,
+  ...definition
+}: EditDefinition): WriteCommand => {
   const name = Buffer.from(definition.name);
+  const v2Name = Buffer.from(definition.name + V2_SUFFIX);
   return {
     keys: [1, 1, 1],
-    minVersion: COLLECTIONS_VERSION,
+    minVersion: needsV2 ? (args) => (needsV2(args) ? REDIS_8_VERSION : minVersion) : minVersion,
     ...definition,
     kind: "write",
     plan: (args, now) => {
       const prepared = prepare ? prepare(args, now) : args;
-      return prepared instanceof ReplyError ? prepared : operationOn("edit", withName(name, prepared));
+      if (prepared instanceof ReplyError) return prepared;
+      return operationOn("edit", withName(needsV2?.(args) ? v2Name : name, prepared));
     },
   };
 };

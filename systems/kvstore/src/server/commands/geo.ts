@@ -5,6 +5,7 @@ import { distanceOf, geohashOf, LATITUDES, LONGITUDES, type Point, pointOf } fro
 import {
   distanceReply,
   pointReply,
+  polygonIndex,
   resultReply,
   runSearch,
   type SearchForm,
@@ -87,6 +88,7 @@ export const GEO_COMMANDS: readonly Command[] = [
     access: ["w", "r"],
     keys: [1, 2, 1],
     summary: "Stores the members in an area.",
+    needsV2: (args) => polygonIndex(args.slice(2)) >= 0,
   }),
   search("geosearch", -7, "search"),
   read({

@@ -1,10 +1,10 @@
 /** Redis' hash commands, such as HSET and HGETALL. */
 import { ReplyMap, wrongArity } from "../../reply.ts";
 import { collectBounded } from "../../store/collections/bounds.ts";
-import { fieldsIn, NO_EXPIRY, NO_FIELD } from "../../store/collections/fields/edits.ts";
+import { fieldsIn, NO_EXPIRY, NO_FIELD, v2SelectionIn } from "../../store/collections/fields/edits.ts";
 import { readHash } from "../../store/collections/hash-reader.ts";
 import { withTemporaryMemory } from "../../store/meter.ts";
-import { SHARDS_VERSION } from "../../store/versions.ts";
+import { REDIS_8_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
 import { at, type ReadCommand, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
@@ -30,6 +30,7 @@ const expireCommand = (name: string, summary: string): Command =>
     flags: ["fast", "deny-oom"],
     access: ["w"],
     minVersion: SHARDS_VERSION,
+    needsV2: (args) => v2SelectionIn(args) !== undefined,
     freesSpace: "later",
     summary,
   });
@@ -79,6 +80,30 @@ export const HASH_COMMANDS: readonly Command[] = [
     access: ["w"],
     minVersion: SHARDS_VERSION,
     summary: "Removes the expiry of fields.",
+  }),
+  edit({
+    name: "hsetex",
+    arity: -6,
+    flags: ["fast"],
+    access: ["w"],
+    minVersion: REDIS_8_VERSION,
+    summary: "Sets fields of a hash, with conditions and an expiry if wanted.",
+  }),
+  edit({
+    name: "hgetex",
+    arity: -5,
+    flags: ["fast", "touch"],
+    minVersion: REDIS_8_VERSION,
+    freesSpace: "later",
+    summary: "Returns the values of fields and changes their expiry.",
+  }),
+  edit({
+    name: "hgetdel",
+    arity: -5,
+    flags: ["fast"],
+    minVersion: REDIS_8_VERSION,
+    freesSpace: "now",
+    summary: "Removes fields and returns their values.",
   }),
   timeCommand("httl", 1000, true, "Tells the time to live of fields in seconds."),
   timeCommand("hpttl", 1, true, "Tells the time to live of fields in milliseconds."),

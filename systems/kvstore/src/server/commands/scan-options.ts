@@ -22,15 +22,20 @@ export interface ScanOptions {
   withValues: boolean;
 }
 
-const ONLY_HSCAN = new ReplyError("ERR NOVALUES option can only be used in HSCAN");
+/** The options that ask for names alone. */
+const NAMES_ONLY: Readonly<Record<string, { readonly kind: CollectionType; readonly command: string }>> = {
+  NOVALUES: { kind: "hash", command: "HSCAN" },
+  NOSCORES: { kind: "zset", command: "ZSCAN" },
+};
 
 /** `kind` is that of the collection; absent for SCAN. */
 export function scanOptions(args: Args, kind?: CollectionType): ScanOptions | ReplyError {
   const options: ScanOptions = { match: undefined, count: DEFAULT_COUNT, type: undefined, withValues: true };
   for (let i = 0; i < args.length; i++) {
     const word = keyword(args[i]);
-    if (word === "NOVALUES") {
-      if (kind !== "hash") return ONLY_HSCAN;
+    const only = NAMES_ONLY[word];
+    if (only) {
+      if (kind !== only.kind) return new ReplyError(`ERR ${word} option can only be used in ${only.command}`);
       options.withValues = false;
       continue;
     }

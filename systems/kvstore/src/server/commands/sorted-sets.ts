@@ -8,7 +8,7 @@ import { nameIn, readSortedSet, type ScoredMember, scoredIn } from "../../store/
 import { type Combination, combineSortedSets, inOrder } from "../../store/collections/sorted-algebra.ts";
 import { pairOf, scoreReply } from "../../store/collections/sorted-edits.ts";
 import { exemptFromMemoryLimit } from "../../store/meter.ts";
-import { type Args, at, keysCounted, keyword, type ReadCommand } from "../command.ts";
+import { type Args, at, hasWord, keysCounted, keyword, type ReadCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit } from "./edits.ts";
 import { randomMemberCommand, readCommandFor, scanCommand } from "./members.ts";
@@ -79,8 +79,10 @@ const combineCommand = (name: string, summary: string, combination: Combination)
   },
 });
 
-const storeCommand = (name: string, summary: string) =>
-  edit({ name, arity: -4, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1) });
+const aggregatesByCount = (args: Args): boolean => hasWord(args.slice(1 + keysCounted(1)(args).length), "COUNT");
+
+const storeCommand = (name: string, summary: string, needsV2: (args: Args) => boolean = () => false) =>
+  edit({ name, arity: -4, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1), needsV2 });
 
 const removeRange = (name: string, summary: string) =>
   edit({ name, arity: 4, access: ["w"], freesSpace: "now", summary });
@@ -118,8 +120,8 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     freesSpace: "now",
     summary: "Removes members from the first sorted set that has some.",
   }),
-  storeCommand("zunionstore", "Stores the members of all sorted sets."),
-  storeCommand("zinterstore", "Stores the members that all sorted sets have."),
+  storeCommand("zunionstore", "Stores the members of all sorted sets.", aggregatesByCount),
+  storeCommand("zinterstore", "Stores the members that all sorted sets have.", aggregatesByCount),
   storeCommand("zdiffstore", "Stores the members that only the first sorted set has."),
   edit({
     name: "zrangestore",

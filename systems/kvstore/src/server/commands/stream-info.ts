@@ -2,7 +2,13 @@
 import { NULL_ARRAY, type Reply, ReplyError, ReplyMap } from "../../reply.ts";
 import { type Args, integer, keyword, refusal } from "../../store/collections/arguments.ts";
 import { upTo } from "../../store/collections/bounds.ts";
-import { type Group, GroupsReader } from "../../store/collections/streams/groups.ts";
+import {
+  deliveriesReply,
+  type Group,
+  GroupsReader,
+  isRealConsumer,
+  isReleased,
+} from "../../store/collections/streams/groups.ts";
 import { type Id, textOfId } from "../../store/collections/streams/ids.ts";
 import { boundIn, noGroup, noGroupOf, wrongSubcommand } from "../../store/collections/streams/options.ts";
 import { lagOf } from "../../store/collections/streams/progress.ts";
@@ -54,7 +60,7 @@ const pending: ReadCommand["run"] = (space, [key, name, ...words]) => {
     // The store's time may have been set back since.
     const age = Math.max(0, space.timeMs - entry.deliveredAt);
     if (age < span.minIdle) continue;
-    replies.push([textOfId(entry.id), entry.consumer, age, entry.deliveries]);
+    replies.push([textOfId(entry.id), entry.consumer, isReleased(entry) ? -1 : age, deliveriesReply(entry.deliveries)]);
   }
   return replies;
 };
@@ -67,7 +73,7 @@ function summary(groups: GroupsReader, { name }: Group): Reply {
     consumers.reduce((sum, consumer) => sum + consumer.pending, 0),
     textOfId(first.id),
     textOfId(groups.lastPendingId(name) ?? first.id),
-    consumers.map((consumer) => [consumer.name, String(consumer.pending)]),
+    consumers.filter(isRealConsumer).map((consumer) => [consumer.name, String(consumer.pending)]),
   ];
 }
 
@@ -143,10 +149,10 @@ const fullEntry: typeof entryReply = (entry) => {
 
 /** Reads only the pending entries that it shows. */
 function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, limit: number): Reply {
-  let total = 0;
-  const consumers = groups.consumers(group.name).map(({ name, seenAt, activeAt, pending: owned }): Reply => {
+  const owners = groups.consumers(group.name);
+  const total = owners.reduce((sum, owner) => sum + owner.pending, 0);
+  const consumers = owners.filter(isRealConsumer).map(({ name, seenAt, activeAt, pending: owned }): Reply => {
     chargeMap();
-    total += owned;
     const ids = firstOf(groups.owned(group.name, name), Math.min(limit, owned));
     const entries = ids.flatMap((id) => groups.pendingAt(group.name, id) ?? []);
     return new ReplyMap([
@@ -154,7 +160,10 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
       ["seen-time", seenAt],
       ["active-time", activeAt || -1],
       ["pel-count", owned],
-      ["pending", entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveries])],
+      [
+        "pending",
+        entries.map(({ id, deliveredAt, deliveries }) => [textOfId(id), deliveredAt, deliveriesReply(deliveries)]),
+      ],
     ]);
   });
   const pendingEntries = firstOf(groups.pending(group.name), Math.min(limit, total));
@@ -171,7 +180,7 @@ function fullGroup(stream: StreamReader, groups: GroupsReader, group: Group, lim
         textOfId(id),
         consumer,
         deliveredAt,
-        deliveries,
+        deliveriesReply(deliveries),
       ]),
     ],
     ["consumers", consumers],
@@ -187,7 +196,7 @@ const infoGroups: InfoHandler = (space, [, key]) => {
     const consumers = groups.consumers(group.name);
     return new ReplyMap([
       ["name", group.name],
-      ["consumers", consumers.length],
+      ["consumers", consumers.filter(isRealConsumer).length],
       ["pending", consumers.reduce((sum, consumer) => sum + consumer.pending, 0)],
       ["last-delivered-id", textOfId(group.lastId)],
       ["entries-read", group.read ?? null],
@@ -201,7 +210,8 @@ const infoConsumers: InfoHandler = (space, [, key, name]) => {
   if (!stream) return new ReplyError("ERR no such key");
   const groups = new GroupsReader(stream.parts);
   if (!groups.get(name as Buffer)) throw noGroupOf(key, name);
-  return groups.consumers(name as Buffer).map(({ name: consumerName, pending: owned, seenAt, activeAt }): Reply => {
+  const consumers = groups.consumers(name as Buffer).filter(isRealConsumer);
+  return consumers.map(({ name: consumerName, pending: owned, seenAt, activeAt }): Reply => {
     chargeMap();
     return new ReplyMap([
       ["name", consumerName],

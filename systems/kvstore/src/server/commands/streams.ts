@@ -6,18 +6,20 @@ import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
 import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
-import { boundIn, IN_XREADGROUP, idIn, noGroup } from "../../store/collections/streams/options.ts";
+import { boundIn, hasV2Option, IN_XREADGROUP, idIn, noGroup } from "../../store/collections/streams/options.ts";
 import { entryReply } from "../../store/collections/streams/replies.ts";
 import { readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { orReplyError } from "../../store/operations.ts";
+import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import { abortError } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, type ReadCommand, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { readOrOffload, writeNow, writeOrOffload } from "../session/planned.ts";
 import { type BlockingRequest, blocking, isOfKind } from "./blocking.ts";
+import { ClaimSchedule } from "./claim-schedule.ts";
 import { container, type Subcommands } from "./container.ts";
 import { edit } from "./edits.ts";
 import { STREAM_INFO_COMMANDS } from "./stream-info.ts";
@@ -43,6 +45,8 @@ interface ReadOptions {
   readonly blockMs: number | undefined;
   readonly group: readonly [name: Buffer, consumer: Buffer] | undefined;
   readonly noAck: boolean;
+  /** Pending entries that are idle for this long are delivered too. */
+  readonly claimMs: number | undefined;
   readonly keys: Args;
   readonly ids: Args;
 }
@@ -50,9 +54,10 @@ interface ReadOptions {
 const onlyGroups = (option: string): string =>
   `The ${option} option is only supported by XREADGROUP. You called XREAD instead.`;
 
-/** [GROUP name consumer] [COUNT n] [BLOCK ms] [NOACK] STREAMS key ... id ... */
+/** [GROUP name consumer] [COUNT n] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key ... id ... */
 function parseReadOptions(isGroup: boolean, words: Args): ReadOptions {
   let [limit, blockMs, noAck]: [number, number | undefined, boolean] = [0, undefined, false];
+  let claimMs: number | undefined;
   let group: ReadOptions["group"];
   for (let i = 0; i < words.length; i++) {
     const [option, wordsLeft] = [keyword(words[i]), words.length - i - 1];
@@ -65,10 +70,14 @@ function parseReadOptions(isGroup: boolean, words: Args): ReadOptions {
       if (wordsLeft % 2 !== 0) throw refusal(isGroup ? unbalanced("xreadgroup", ">") : unbalanced("xread", "$"));
       if (isGroup && !group) throw refusal("Missing GROUP option for XREADGROUP");
       const [keys, ids] = [words.slice(i + 1, i + 1 + wordsLeft / 2), words.slice(i + 1 + wordsLeft / 2)];
-      return { count: limit || undefined, blockMs, group, noAck, keys, ids };
+      return { count: limit || undefined, blockMs, group, noAck, claimMs, keys, ids };
     } else if (option === "GROUP" && wordsLeft > 1) {
       if (!isGroup) throw refusal(onlyGroups("GROUP"));
       group = [words[++i] as Buffer, words[++i] as Buffer];
+    } else if (option === "CLAIM" && wordsLeft > 0) {
+      if (!isGroup) throw refusal(onlyGroups("CLAIM"));
+      claimMs = integer(words[++i], "min-idle-time is not an integer or out of range");
+      if (claimMs < 0) throw refusal("min-idle-time must be a positive integer");
     } else if (option === "NOACK") {
       if (!isGroup) throw refusal(onlyGroups("NOACK"));
       noAck = true;
@@ -84,7 +93,7 @@ const unbalanced = (name: string, symbol: string): string =>
 const timeoutOf = ({ blockMs }: ReadOptions): number => (blockMs === undefined ? -1 : Math.min(blockMs, MAX_TIMER_MS));
 
 /** How many arguments the options before STREAMS have. */
-const OPTION_WORDS: Readonly<Record<string, number>> = { BLOCK: 1, COUNT: 1, GROUP: 2 };
+const OPTION_WORDS: Readonly<Record<string, number>> = { BLOCK: 1, CLAIM: 1, COUNT: 1, GROUP: 2 };
 
 /** The first half of the arguments after STREAMS. Options are skipped, since a group may be named STREAMS. */
 function streamKeys(args: Args): Args {
@@ -173,6 +182,7 @@ function checkGroup(space: ReadableKeyspace, key: Buffer, group: Buffer | undefi
 
 /** The internal write that XREADGROUP logs for each of its streams, since reading moves the group's position. */
 const groupCommand = edit({ name: "xreadgroup", arity: -4, summary: "" });
+const claimCommand = edit({ name: "xreadgroup-claim", arity: 8, minVersion: REDIS_8_VERSION, summary: "" });
 
 /** An empty read logs the consumer's seen-time only this often, or polling consumers would keep the disks busy. */
 const SEEN_EVERY_MS = 1000;
@@ -199,15 +209,18 @@ function readForGroup(
   i: number,
   space: ReadableKeyspace,
   isWaiting: boolean,
-  write: (args: Args) => MaybePromise<CommandResult>,
+  write: (command: WriteCommand, args: Args) => MaybePromise<CommandResult>,
 ): MaybePromise<CommandResult> {
   const key = parsed.keys[i] as Buffer;
   const [group, consumer] = parsed.group as NonNullable<ReadOptions["group"]>;
   const options = [Buffer.from(String(parsed.count ?? 0)), Buffer.from(parsed.noAck ? "NOACK" : "")];
-  const read = (id: Buffer) => write([key, group, consumer, id, ...options]);
+  const read = (id: Buffer) => write(groupCommand, [key, group, consumer, id, ...options]);
   const from = parsed.ids[i] as Buffer;
-  const isExhausted = String(from) === ">" && isAtHighestId(space, key, group);
-  return andThen(isExhausted ? NO_ENTRIES : read(from), (outcome) => {
+  const readNew = () => {
+    if (parsed.claimMs === undefined) return isAtHighestId(space, key, group) ? NO_ENTRIES : read(from);
+    return write(claimCommand, [key, group, consumer, from, ...options, Buffer.from(String(parsed.claimMs))]);
+  };
+  return andThen(String(from) === ">" ? readNew() : read(from), (outcome) => {
     if (outcome.reply !== NULL_ARRAY) return outcome;
     if (isWaiting || wasSeenLately(space, key, group, consumer)) return NO_ENTRIES;
     return andThen(read(MAX_ID), ({ operations }): CommandResult => ({ reply: NULL_ARRAY, operations }));
@@ -240,9 +253,12 @@ const xreadgroup = blocking({
   parse: (args) =>
     orReplyError(() => {
       const parsed = parseReadOptions(true, args);
+      const { keys, group, claimMs } = parsed;
+      const schedule = group && claimMs !== undefined ? new ClaimSchedule(keys, group[0], claimMs) : undefined;
       const take: BlockingRequest["take"] = (session, context, isWaiting) => {
         checkGroups(parsed, context.space);
-        const write = (editArgs: Args) => writeNow(session, groupCommand, editArgs, context);
+        if (isWaiting && schedule && !schedule.isDue(context.space)) return undefined;
+        const write = (command: WriteCommand, words: Args) => writeNow(session, command, words, context);
         const outcomes = parsed.keys.map((_, i) => readForGroup(parsed, i, context.space, isWaiting, write));
         return joinOutcomes(parsed.keys, outcomes as CommandResult[]);
       };
@@ -257,7 +273,8 @@ const xreadgroup = blocking({
         });
         const refused = refusals.find((refusal) => refusal instanceof ReplyError);
         if (refused) return { reply: refused, operations: [] };
-        const write = (editArgs: Args) => writeOrOffload(session, groupCommand, editArgs, context, encoding);
+        const write = (command: WriteCommand, words: Args) =>
+          writeOrOffload(session, command, words, context, encoding);
         const outcomes = await mapInTurns(indexes, (i) => {
           longScript.throwIfKilled();
           return readForGroup(parsed, i, space, false, write);
@@ -266,7 +283,7 @@ const xreadgroup = blocking({
       };
       const readsOnlyNewEntries = parsed.ids.every((id) => String(id) === ">");
       const timeoutMs = readsOnlyNewEntries ? timeoutOf(parsed) : -1;
-      return { keys: parsed.keys, timeoutMs, timeoutReply: NULL_ARRAY, wakesOnDelete: true, take, takeLong };
+      return { keys, timeoutMs, timeoutReply: NULL_ARRAY, wakesOnDelete: true, schedule, take, takeLong };
     }),
 });
 
@@ -297,8 +314,18 @@ const xgroup: WriteCommand = {
 const pendingCommand = (name: string, arity: number, summary: string): WriteCommand =>
   edit({ name, arity, flags: ["fast", "allow-oom"], access: ["w"], summary });
 
+const removalCommand = (name: string, arity: number, summary: string): WriteCommand =>
+  edit({ name, arity, flags: ["fast"], access: ["w"], minVersion: REDIS_8_VERSION, freesSpace: "now", summary });
+
 export const STREAM_COMMANDS: readonly Command[] = [
-  edit({ name: "xadd", arity: -5, flags: ["fast"], access: ["w"], summary: "Adds an entry to a stream." }),
+  edit({
+    name: "xadd",
+    arity: -5,
+    flags: ["fast"],
+    access: ["w"],
+    summary: "Adds an entry to a stream.",
+    needsV2: hasV2Option,
+  }),
   edit({
     name: "xdel",
     arity: -3,
@@ -313,11 +340,15 @@ export const STREAM_COMMANDS: readonly Command[] = [
     access: ["w"],
     freesSpace: "now",
     summary: "Removes the oldest entries of a stream.",
+    needsV2: hasV2Option,
   }),
   edit({ name: "xsetid", arity: -3, flags: ["fast"], access: ["w"], summary: "Sets the last id of a stream." }),
   pendingCommand("xack", -4, "Acknowledges entries that a consumer got."),
   pendingCommand("xclaim", -6, "Gives pending entries to another consumer."),
   pendingCommand("xautoclaim", -6, "Gives entries that were pending for long to another consumer."),
+  { ...pendingCommand("xnack", -7, "Gives pending entries back to their group."), minVersion: REDIS_8_VERSION },
+  removalCommand("xdelex", -5, "Removes entries of a stream, with regard to its groups."),
+  removalCommand("xackdel", -6, "Acknowledges entries and removes them."),
   xgroup,
   xread,
   xreadgroup,

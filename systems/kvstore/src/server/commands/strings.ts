@@ -18,10 +18,11 @@ import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { storedValue } from "../../store/value.ts";
+import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS, type TimeUnit } from "./expiry.ts";
-import { setOptions } from "./set-options.ts";
+import { hasComparison, setOptions } from "./set-options.ts";
 
 export const valueAt = (space: ReadableKeyspace, key: Buffer): Buffer | null => {
   const stored = space.get(key);
@@ -46,13 +47,15 @@ function valuesAt(space: ReadableKeyspace, keys: Args): Reply {
   return values;
 }
 
-/** "NXGK" are the options that SET allows: NX, XX, GET and KEEPTTL (set-options.ts). */
+/** "NXCGK" are the options that SET allows: NX, XX, a comparison, GET and KEEPTTL (set-options.ts). */
 function planSet(args: Args, now: number): Operation | ReplyError {
   const [key, value] = [at(args, 0), at(args, 1)];
   if (args.length === 2) return operationOn("put", [key, storedValue(value)]);
-  const options = setOptions("set", "NXGK", args.slice(2), now);
+  const options = setOptions("set", "NXCGK", args.slice(2), now);
   if (options instanceof ReplyError) return options;
   const stored = storedValue(value, options.expiresAt);
+  const { comparison } = options;
+  if (comparison) return operation("edit", "set-if", key, stored, options.flags, comparison.option, comparison.value);
   return options.flags === "" ? operation("put", key, stored) : operation("putIf", key, stored, options.flags);
 }
 
@@ -170,6 +173,7 @@ export const STRING_COMMANDS: readonly Command[] = [
     arity: -3,
     access: (args) => [hasWord(args.slice(2), "GET") ? "rw" : "w"],
     summary: "Sets a key, with conditions and an expiry if wanted.",
+    minVersion: (args) => (hasComparison(args) ? REDIS_8_VERSION : undefined),
     plan: planSet,
   }),
   writeCommand({

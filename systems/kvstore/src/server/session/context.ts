@@ -57,6 +57,7 @@ export interface ServerContext {
   /** Undefined for a member that can't have shards. */
   readonly router: Router | undefined;
   readonly proposer: Proposer;
+  readonly maySplitStrings: boolean;
   readonly flusher: ReplyFlusher;
   readonly inputBudget: InputBudget;
   readonly outputBudget: OutputBudget;

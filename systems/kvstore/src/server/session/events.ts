@@ -5,6 +5,7 @@
 
 import { keyword } from "../../store/collections/arguments.ts";
 import { typeOf } from "../../store/collections/head.ts";
+import { REPLACED, V2_SUFFIX } from "../../store/edit.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
 import { OPERATIONS, type OperationName } from "../../store/operations.ts";
 import { expiryIn } from "../../store/value.ts";
@@ -52,6 +53,9 @@ const argAfterKeys = (args: Args): Buffer | undefined => args[1 + Number(args[0]
  * command's implementation reports its event, if there is one.
  */
 const COLLECTION_EVENTS: Readonly<Record<string, EventNames>> = {
+  "set-if": "set",
+  msetex: "set",
+  hgetdel: "hdel",
   hmset: "hset",
   hsetnx: "hset",
   hpexpire: "hexpire",
@@ -77,6 +81,10 @@ const COLLECTION_EVENTS: Readonly<Record<string, EventNames>> = {
   xclaim: "",
   xautoclaim: "",
   xack: "",
+  xnack: "",
+  xdelex: "",
+  xackdel: "",
+  "xreadgroup-claim": "",
 };
 
 /**
@@ -101,7 +109,8 @@ export interface KeyEvent {
 }
 
 function collectionEventOf({ event, args: [word, ...args] }: CurrentOperation, key: Uint8Array): string {
-  const name = COLLECTION_EVENTS[String(word)] ?? String(word);
+  const command = String(word).replace(V2_SUFFIX, "");
+  const name = COLLECTION_EVENTS[command] ?? command;
   const isFirst = args[0] !== undefined && Buffer.compare(args[0], key) === 0;
   return event ?? (typeof name === "string" ? name : name(args, isFirst));
 }
@@ -114,22 +123,22 @@ function eventsOf(
   isNew = false,
 ): readonly KeyEvent[] {
   const operation = current && BY_CODE.get(current.code);
-  if (!operation) return [];
+  if (!operation || current.event === REPLACED) return [];
   const name =
     operation === "edit"
       ? collectionEventOf(current, key)
       : (current.event ?? OPERATION_EVENTS[operation] ?? operation);
+  const names = name.split(" ").filter(Boolean);
   if (!stored) {
     if (current === EVICTED) return [{ letter: "e", name }];
     if (name === "reap") return [{ letter: "x", name: "expired" }];
-    const removalLetter = REMOVAL_EVENTS[name];
+    const letter = REMOVAL_EVENTS[names.at(-1) ?? ""];
     const deleted = { letter: "g", name: operation === "rename" || operation === "move" ? `${operation}_from` : "del" };
-    return removalLetter ? [{ letter: removalLetter, name }, deleted] : [deleted];
+    return letter ? [...names.map((one) => ({ letter, name: one })), deleted] : [deleted];
   }
   const events: KeyEvent[] = isNew ? [{ letter: "n", name: "new" }] : [];
-  const letter = GENERIC.has(name) ? "g" : CLASS_OF[typeOf(stored)];
-  for (const one of name.split(" ")) if (one) events.push({ letter, name: one });
-  if (name === "set" && expiryIn(stored) !== undefined) events.push({ letter: "g", name: "expire" });
+  for (const one of names) events.push({ letter: GENERIC.has(one) ? "g" : CLASS_OF[typeOf(stored)], name: one });
+  if (name === "set" && !current.event && expiryIn(stored) !== undefined) events.push({ letter: "g", name: "expire" });
   return events;
 }
 

@@ -7,9 +7,10 @@ import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { inDatabase, type Operation } from "../../store/entry.ts";
-import { DATABASES_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
+import { DATABASES_VERSION, REDIS_8_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
 import {
   checkDatabasesFormat,
+  checkRedis8Version,
   checkShardsFormat,
   checkVersions,
   checkWritable,
@@ -279,6 +280,7 @@ export class Session {
     const refusal = checkWritable(backend, freesSpace);
     if (refusal) return refusal;
     const minVersion = typeof command.minVersion === "function" ? command.minVersion(args) : command.minVersion;
+    if (minVersion === REDIS_8_VERSION) return checkRedis8Version(backend, this.server.maySplitStrings);
     if (minVersion === SHARDS_VERSION) return checkShardsFormat(backend);
     if (database !== 0 || minVersion === DATABASES_VERSION) return checkDatabasesFormat(backend);
     return minVersion === undefined ? undefined : checkVersions(backend, minVersion);

@@ -23,6 +23,8 @@ export interface WaitingCall {
   /** If one client finds nothing at a key, the others that await the same type of value are skipped. */
   readonly awaitedType: string | undefined;
   readonly wakesOnDelete: boolean;
+  /** For a command that may find something merely because time passes. It is read again after each such attempt. */
+  readonly schedule?: { readonly retryInMs: number } | undefined;
   /** Runs the command. Returns undefined, without changing anything, if there is still nothing to return. */
   readonly tryServe: (context: ExecutionContext) => CommandResult | undefined;
 }
@@ -38,6 +40,7 @@ interface Waiter {
   /** The reply that ended the waiting while an attempt was under way. The attempt may still succeed. */
   endReply: Reply | undefined;
   isDone: boolean;
+  retryTimer?: NodeJS.Timeout;
 }
 
 /** How long one batch may spend on waiting clients. The remaining ones are served in later batches. */
@@ -87,11 +90,13 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
       const done = (reply: Reply): void => {
         call.session.client.waited(performance.now() - startedAt);
         clearTimeout(timer);
+        clearTimeout(waiter.retryTimer);
         resolve(reply);
       };
       const state = { attempt: undefined, isServed: false, endReply: undefined, isDone: false };
       const waiter: Waiter = { call, keyIds, done, ...state };
       this.#bySession.set(call.session, waiter);
+      this.#followSchedule(waiter);
       call.session.server.connectionOf(call.session)?.keepReading();
       for (const keyId of keyIds) {
         const waiting = this.#byKey.get(keyId);
@@ -213,9 +218,19 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
     this.#keysToRetry.add(keyId);
   }
 
-  async #retry(keyId: string): Promise<void> {
+  #followSchedule(waiter: Waiter): void {
+    const { schedule, session } = waiter.call;
+    if (!schedule || waiter.isDone) return;
+    const retry = async (): Promise<void> => {
+      if (!session.server.pause.isOn) await this.#retry(waiter.keyIds[0] as string, [waiter]);
+      this.#followSchedule(waiter);
+    };
+    waiter.retryTimer = setTimeout(() => void retry(), schedule.retryInMs).unref();
+  }
+
+  async #retry(keyId: string, waiters = [...(this.#byKey.get(keyId) ?? [])]): Promise<void> {
     const exhaustedTypes = new Set<string | undefined>();
-    for (const waiter of [...(this.#byKey.get(keyId) ?? [])]) {
+    for (const waiter of waiters) {
       // Another changed key may have caused an attempt already.
       while (waiter.attempt) await waiter.attempt;
       const { awaitedType, timeoutReply, session } = waiter.call;

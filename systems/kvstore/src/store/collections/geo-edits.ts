@@ -18,8 +18,8 @@ const add: Edit = (space, [key, ...words]) => {
   return SORTED_SET_EDITS.zadd(space, [key as Buffer, ...flags, ...pointsFrom(points)]);
 };
 
-function search(space: Keyspace, args: Args, form: SearchForm, name: string, target?: Buffer): Reply {
-  const result = runSearch(space, args, { form, name, ...(target ? { target } : { mayStore: true }) });
+function search(space: Keyspace, args: Args, form: SearchForm, name: string, target?: Buffer, isV2?: boolean): Reply {
+  const result = runSearch(space, args, { form, name, ...(target ? { target, isV2 } : { mayStore: true }) });
   const key = result.search.target?.key;
   if (!key) return resultReply(result);
   // The cells of a search may overlap.
@@ -32,5 +32,5 @@ export const GEO_EDITS = {
   geoadd: add,
   georadius: (space, args) => search(space, args, "radius", "georadius"),
   georadiusbymember: (space, args) => search(space, args, "member", "georadiusbymember"),
-  geosearchstore: (space, [target, ...args]) => search(space, args, "search", "geosearchstore", target),
+  geosearchstore: (space, [target, ...args], isV2) => search(space, args, "search", "geosearchstore", target, isV2),
 } as const satisfies Record<string, Edit>;

@@ -2,12 +2,14 @@
  * GEORADIUS and GEOSEARCH. `runSearch` parses the arguments. `findInShape` scans the geohash ranges that cover the
  * circle or box (geo.ts), and keeps the members inside it. `resultReply` or `storedScores` converts the result.
  */
+
 import { type Reply, ReplyDouble, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { meteredCompare } from "../meter.ts";
 import { type Args, at, decimal, integer, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded } from "./bounds.ts";
 import { cellsAround, distanceOf, isPoint, type Point, pointOf, rangesAround, scoreOfPoint } from "./geo.ts";
+import { centreOf, isInPolygon, type Polygon, rangesCovering } from "./geo-polygon.ts";
 import { readMembers } from "./members.ts";
 import { scoreBytes, scoreIn } from "./scores.ts";
 import { nameIn, readSortedSet, type ScoredMember } from "./sorted.ts";
@@ -38,8 +40,9 @@ export type SearchForm = "radius" | "member" | "search";
 
 interface Search {
   centre: Point | undefined;
-  /** In metres. */
+  /** In metres. Zero with a polygon. */
   shape: { readonly radius?: number; readonly width: number; readonly height: number } | undefined;
+  polygon?: Polygon;
   unit: number;
   order: "ASC" | "DESC" | undefined;
   count: number;
@@ -64,6 +67,8 @@ interface Form {
   /** The key into which GEOSEARCHSTORE stores. */
   readonly target?: Buffer;
   readonly mayStore?: boolean;
+  /** GEOSEARCHSTORE takes BYPOLYGON only with this. */
+  readonly isV2?: boolean | undefined;
 }
 
 export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: Form): Result {
@@ -103,6 +108,12 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
     centreOnMember(args[0]);
     if (members.size > 0) setRadius(args[1], args[2]);
     words = args.slice(3);
+  } else if ((form.isV2 || !form.target) && polygonIndex(args) >= 0) {
+    const start = polygonIndex(args);
+    search.polygon = polygonFrom(args.slice(start + 1));
+    search.shape = { width: 0, height: 0 };
+    setCentre(centreOf(search.polygon));
+    words = args.toSpliced(start, 2 + 2 * search.polygon.length);
   }
   readOptions(words, {
     WITHDIST: [0, () => search.shown.add("distance")],
@@ -139,6 +150,18 @@ export function runSearch(space: ReadableKeyspace, [key, ...args]: Args, form: F
   return { search, found: search.centre && search.shape ? findInShape(space, key as Buffer, search) : [] };
 }
 
+/** Where BYPOLYGON is among the options, or -1. A member may have that name too. */
+export const polygonIndex = (words: Args): number =>
+  words.findIndex((word, i) => keyword(word) === "BYPOLYGON" && keyword(words[i - 1]) !== "FROMMEMBER");
+
+/** Reads the number of vertices, then the longitude and latitude of each. */
+function polygonFrom([number, ...words]: Args): Polygon {
+  if (words.length === 0) throw refusal(SYNTAX_ERROR);
+  const length = integer(number, "invalid number of vertices");
+  if (length < 3 || 2 * length > words.length) throw refusal("GEOSEARCH BYPOLYGON must have at least 3 vertices");
+  return Array.from({ length }, (_, i) => pointFrom(words[2 * i], words[2 * i + 1]));
+}
+
 function onlyOnce(earlierValue: unknown, take: () => void): void {
   if (earlierValue) throw refusal(SYNTAX_ERROR);
   take();
@@ -166,21 +189,23 @@ function findInShape(space: ReadableKeyspace, key: Buffer, search: Search): read
   const sorted = readSortedSet(space, key);
   const found: FoundPoint[] = [];
   const area = { halfHeight: shape.height / 2, halfWidth: shape.width / 2 };
+  const { polygon } = search;
   let examined = 0;
-  for (const [min, max] of rangesAround(centre, area)) {
+  for (const [min, max] of polygon ? rangesCovering(polygon) : rangesAround(centre, area)) {
     for (const item of sorted.from(sorted.rankOf(scoreBytes(min)))) {
       const score = scoreIn(item);
       if (score >= max || (isAny && found.length >= count)) break;
       checkMemberCount(++examined);
       const point = pointOf(score);
       const distance = distanceOf(centre, point);
-      if (isInside(centre, point, distance, shape)) found.push({ name: nameIn(item), score, point, distance });
+      if (polygon ? isInPolygon(polygon, point) : isInside(centre, point, distance, shape))
+        found.push({ name: nameIn(item), score, point, distance });
     }
   }
   const order = search.order ?? (count > 0 && !isAny ? "ASC" : undefined);
   if (order)
     found.sort(meteredCompare((a, b) => (order === "ASC" ? a.distance - b.distance : b.distance - a.distance)));
-  else if (!isAny) {
+  else if (!isAny && !polygon) {
     // No order was requested, so use the order in which Redis visits the geohash cells.
     const cellOf = cellsAround(centre, area, shape.radius ?? Math.hypot(area.halfHeight, area.halfWidth));
     found.sort(meteredCompare((a, b) => cellOf(a.score) - cellOf(b.score)));

@@ -7,7 +7,7 @@ const STEPS = 26;
 export const LATITUDES = { min: -85.05112878, max: 85.05112878 };
 export const LONGITUDES = { min: -180, max: 180 };
 const EARTH_RADIUS_M = 6372797.560856;
-const RADIANS = Math.PI / 180;
+export const RADIANS = Math.PI / 180;
 
 export interface Point {
   readonly longitude: number;
@@ -97,11 +97,19 @@ export function rangesAround(centre: Point, { halfHeight, halfWidth }: Area): Sc
   const sine =
     farthest >= 90 ? 1 : Math.sin(Math.min(Math.PI / 2, halfWidth / EARTH_RADIUS_M / 2)) / Math.cos(farthest * RADIANS);
   const width = sine >= 1 ? 180 : (2 * Math.asin(sine)) / RADIANS;
+  return rangesWithin(
+    { longitude: centre.longitude - width, latitude: south },
+    { longitude: centre.longitude + width, latitude: north },
+  );
+}
+
+/** Like `rangesAround`, for the box with these corners. */
+export function rangesWithin(southWest: Point, northEast: Point): ScoreRange[] {
   for (let steps = STEPS; ; steps--) {
-    const low = cellOf(clamp(south), LATITUDES, steps);
-    const high = cellOf(clamp(north), LATITUDES, steps);
-    const west = cellOf(centre.longitude - width, LONGITUDES, steps);
-    const east = cellOf(centre.longitude + width, LONGITUDES, steps);
+    const low = cellOf(clamp(southWest.latitude), LATITUDES, steps);
+    const high = cellOf(clamp(northEast.latitude), LATITUDES, steps);
+    const west = cellOf(southWest.longitude, LONGITUDES, steps);
+    const east = cellOf(northEast.longitude, LONGITUDES, steps);
     if (steps > 0 && (high - low >= MAX_SIDE || east - west >= MAX_SIDE)) continue;
     const cells = new Set<number>();
     for (let row = low; row <= Math.min(high, (1 << steps) - 1); row++)

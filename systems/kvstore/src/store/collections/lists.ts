@@ -1,6 +1,6 @@
 /** Implements the commands that change lists (stored by list.ts). `LIST_EDITS` maps their names to the functions. */
 import { NULL_ARRAY, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import type { Edit } from "../edit.ts";
+import { clearDestination, type Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import {
   type Args,
@@ -142,7 +142,7 @@ const trim: Edit = (space, args) => {
 
 /** Replaces whatever is at `key` by the items. */
 export function storeList(space: Keyspace, key: Buffer, items: readonly Buffer[]): Reply {
-  space.remove(key);
+  clearDestination(space, key, items.length);
   const list = new List(space, key);
   list.insert(0, items);
   list.save();

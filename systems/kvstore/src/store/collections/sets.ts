@@ -4,7 +4,7 @@ import { EMPTY } from "../../buffers.ts";
 import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
 import { varintEnd } from "../bytes.ts";
-import type { Edit } from "../edit.ts";
+import { clearDestination, type Edit } from "../edit.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, count } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";
@@ -80,7 +80,7 @@ const pop: Edit = (space, [seed = EMPTY, key = EMPTY, number]) => {
 
 /** Replaces whatever is at `key` by the members. */
 function storeSet(space: Keyspace, key: Buffer, names: readonly Buffer[]): Reply {
-  space.remove(key);
+  clearDestination(space, key, names.length);
   const set = openSet(space, key);
   for (const name of names) set.set(name, EMPTY);
   set.save();

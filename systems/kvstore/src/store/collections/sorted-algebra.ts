@@ -25,6 +25,7 @@ const orZero = (score: number): number => (Number.isNaN(score) ? 0 : score);
 interface Source {
   readonly members: ReadableMembers;
   readonly weight: number;
+  /** Whether every member counts with a score of 1. */
   readonly isPlain: boolean;
 }
 
@@ -35,6 +36,8 @@ interface Form {
   readonly combination: Combination;
   readonly isStored?: boolean;
   readonly isCounted?: boolean;
+  /** A stored combination takes AGGREGATE COUNT only with this. */
+  readonly isV2?: boolean | undefined;
 }
 
 export interface CombinedMembers {
@@ -52,16 +55,25 @@ export function combineSortedSets(space: ReadableKeyspace, args: Args, form: For
   const found = args.slice(1, 1 + number).map((key) => sourceAt(space, key));
   let weights = found.map(() => 1);
   let [aggregate, withScores, limit] = [AGGREGATES.SUM as Aggregate, false, 0];
+  let ignoresScores = false;
+  const setAggregate = (word: Buffer): void => {
+    ignoresScores = keyword(word) === "COUNT" && (form.isV2 || !form.isStored);
+    aggregate = ignoresScores ? (AGGREGATES.SUM as Aggregate) : aggregateOf(word);
+  };
   const isWeighted = form.combination !== "diff" && !form.isCounted;
   readOptions(args.slice(1 + number), {
     ...(isWeighted && {
       WEIGHTS: [number, (...words) => (weights = words.map((word) => decimal(word, "weight value is not a float")))],
-      AGGREGATE: [1, (word) => (aggregate = aggregateOf(word))],
+      AGGREGATE: [1, setAggregate],
     }),
     ...(!form.isStored && !form.isCounted && { WITHSCORES: [0, () => (withScores = true)] }),
     ...(form.isCounted && { LIMIT: [1, (word) => (limit = integerFrom(0, word, "LIMIT can't be negative"))] }),
   });
-  const sources = found.map((source, i) => ({ ...source, weight: weights[i] as number }));
+  const sources = found.map(({ members, isPlain }, i) => ({
+    members,
+    isPlain: isPlain || ignoresScores,
+    weight: weights[i] as number,
+  }));
   return { withScores, limit, members: COMBINATIONS[form.combination](sources, aggregate, limit > 0) };
 }
 

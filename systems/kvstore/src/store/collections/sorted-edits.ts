@@ -1,6 +1,6 @@
 /** Implements the commands that change sorted sets (stored by sorted.ts). `SORTED_SET_EDITS` lists them by name. */
 import { NULL_ARRAY, type Reply, ReplyDouble, ReplyPairs, SYNTAX_ERROR } from "../../reply.ts";
-import type { Edit } from "../edit.ts";
+import { clearDestination, type Edit } from "../edit.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Args, at, count, countedKeys, countOption, decimal, keyword, refusal } from "./arguments.ts";
 import { checkMemberCount, collectBounded, upTo } from "./bounds.ts";
@@ -121,7 +121,7 @@ const popFirst: Edit = (space, args) => {
 
 /** Replaces whatever is at `key` by the members, whose names must differ. */
 export function storeSorted(space: Keyspace, key: Buffer, members: readonly ScoredMember[]): Reply {
-  space.remove(key);
+  clearDestination(space, key, members.length);
   const set = new SortedSet(space, key);
   set.fill(members);
   set.save();
@@ -130,9 +130,9 @@ export function storeSorted(space: Keyspace, key: Buffer, members: readonly Scor
 
 const storeCombined =
   (name: string, combination: Combination): Edit =>
-  (space, [target, ...args]) =>
+  (space, [target, ...args], isV2) =>
     storeSorted(space, target as Buffer, [
-      ...combineSortedSets(space, args, { name, combination, isStored: true }).members,
+      ...combineSortedSets(space, args, { name, combination, isStored: true, isV2 }).members,
     ]);
 
 /** Arguments: destination, source, and a range as for ZRANGE. */

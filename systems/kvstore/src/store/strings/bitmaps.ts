@@ -61,8 +61,10 @@ const OPERAND = new BigInt64Array(PIECE_BYTES / 8);
 const RESULT_BYTES = Buffer.from(RESULT.buffer);
 const OPERAND_BYTES = Buffer.from(OPERAND.buffer);
 
+type Operator = (words: number) => void;
+
 /** Each has its own loop, which V8 compiles to operations on 64-bit words. */
-const OPERATORS: Readonly<Record<string, (words: number) => void>> = {
+const OPERATORS: Readonly<Record<string, Operator>> = {
   AND: (words) => {
     for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) & (OPERAND[i] as bigint);
   },
@@ -77,13 +79,42 @@ const OPERATORS: Readonly<Record<string, (words: number) => void>> = {
   },
 };
 
+/** For ONE: the bits that an earlier source has. */
+const SEEN = new BigInt64Array(PIECE_BYTES / 8);
+
+/** These combine the union of all other sources, in `RESULT`, with the first source. */
+const AGAINST_UNION: Readonly<Record<string, Operator>> = {
+  DIFF: (words) => {
+    for (let i = 0; i < words; i++) RESULT[i] = ((RESULT[i] as bigint) ^ -1n) & (OPERAND[i] as bigint);
+  },
+  DIFF1: (words) => {
+    for (let i = 0; i < words; i++) RESULT[i] = (RESULT[i] as bigint) & ((OPERAND[i] as bigint) ^ -1n);
+  },
+  ANDOR: OPERATORS.AND as Operator,
+};
+
+export const V2_OPERATORS: Readonly<Record<string, Operator>> = {
+  ...AGAINST_UNION,
+  ONE: (words) => {
+    for (let i = 0; i < words; i++) {
+      const seen = (SEEN[i] as bigint) | (RESULT[i] as bigint);
+      const operand = OPERAND[i] as bigint;
+      RESULT[i] = ((RESULT[i] as bigint) | operand) ^ (seen & operand);
+      SEEN[i] = seen;
+    }
+  },
+};
+
 /** BITOP operation destkey key [key ...] */
-export const bitOp: Edit = (space, [word, target, ...keys]) => {
+export const bitOp: Edit = (space, [word, target, ...keys], isV2) => {
   const name = keyword(word);
-  const operator = OPERATORS[name];
+  const operator = (isV2 ? V2_OPERATORS : OPERATORS)[name];
   if (!operator) throw refusal(SYNTAX_ERROR);
   if (name === "NOT" && keys.length !== 1) throw refusal("BITOP NOT must be called with a single source key.");
-  const [first, ...others] = keys.map((key) => peek(space, key));
+  const hasUnion = name in AGAINST_UNION;
+  if (hasUnion && keys.length < 2) throw refusal(`BITOP ${name} must be called with at least two source keys.`);
+  const [first, ...others] = (hasUnion ? keys.toReversed() : keys).map((key) => peek(space, key));
+  const beforeLast = hasUnion ? (OPERATORS.OR as Operator) : operator;
   const length = others.reduce((maxLength, other) => Math.max(maxLength, lengthIn(other)), lengthIn(first));
   chargeSteps(keys.length, length * keys.length);
   const combine = (from: number, to: number): Buffer => {
@@ -91,9 +122,10 @@ export const bitOp: Edit = (space, [word, target, ...keys]) => {
     const result = RESULT_BYTES.subarray(0, to - from);
     copyString(space.parts, first, from, result);
     if (name === "NOT") operator(words);
-    for (const other of others) {
+    if (name === "ONE") SEEN.fill(0n, 0, words);
+    for (const [i, other] of others.entries()) {
       copyString(space.parts, other, from, OPERAND_BYTES.subarray(0, to - from));
-      operator(words);
+      (i < others.length - 1 ? beforeLast : operator)(words);
     }
     return result;
   };

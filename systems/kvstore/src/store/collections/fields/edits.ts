@@ -2,6 +2,7 @@
 
 import type { Edit } from "../../edit.ts";
 import type { CurrentOperation, Keyspace } from "../../keyspace.ts";
+import { parseShort } from "../../numbers.ts";
 import { type Args, at, integer, integerFrom, keyword, refusal } from "../arguments.ts";
 import { type ExpiringHash, openExpiringHash } from "./hash.ts";
 
@@ -36,17 +37,47 @@ export function fieldsIn(
   return fields;
 }
 
+/** Returns milliseconds since 1970. The word counts from `startMs`. */
+export function fieldTimeIn(command: string, word: Buffer | undefined, unitMs: number, startMs: number): number {
+  const time = integer(word);
+  if (time < 0) throw refusal("invalid expire time, must be >= 0");
+  const expiresAt = time * unitMs + startMs;
+  if (expiresAt > MAX_FIELD_TIME_MS) throw refusal(`invalid expire time in '${command}' command`);
+  return expiresAt;
+}
+
+interface Selection {
+  readonly condition: Condition | undefined;
+  readonly fields: Args;
+}
+
+function selectionIn(args: Args): Selection {
+  const condition = CONDITIONS.get(keyword(args[2]));
+  const fields = fieldsIn(args.slice(condition ? 3 : 2), "Parameter `numFields` should be greater than 0");
+  return { condition, fields };
+}
+
+/** Redis 8 also takes the condition after the fields, and Valkey takes XX with GT or LT. Undefined for other calls. */
+export function v2SelectionIn(args: Args): Selection | undefined {
+  const start = 2 + args.findIndex((word, i) => i >= 2 && !CONDITIONS.has(keyword(word)));
+  const end = start + (parseShort(at(args, start - 1)) ?? 0);
+  const isPlain = start <= 5 && end === args.length;
+  if (isPlain || keyword(args[start - 2]) !== "FIELDS" || end <= start || end > args.length) return undefined;
+  const names = [...new Set([...args.slice(2, start - 2), ...args.slice(end)].map(keyword))].sort();
+  if (![...CONDITIONS.keys(), "GT,XX", "LT,XX"].includes(names.join()) || !names.every((name) => CONDITIONS.has(name)))
+    return undefined;
+  const condition: Condition = (current, requested) =>
+    names.every((name) => CONDITIONS.get(name)?.(current, requested));
+  return { condition, fields: args.slice(start, end) };
+}
+
 /** Arguments: key time [NX|XX|GT|LT] FIELDS numfields field... They are checked in the same order as in Redis. */
 const expire =
   (name: string, unitMs: number, isRelative: boolean): Edit =>
-  (space, args) => {
+  (space, args, isV2) => {
     const hash = openExpiringHash(space, at(args, 0));
-    const time = integer(args[1]);
-    if (time < 0) throw refusal("invalid expire time, must be >= 0");
-    const expiresAt = time * unitMs + (isRelative ? space.timeMs : 0);
-    if (expiresAt > MAX_FIELD_TIME_MS) throw refusal(`invalid expire time in '${name}' command`);
-    const condition = CONDITIONS.get(keyword(args[2]));
-    const fields = fieldsIn(args.slice(condition ? 3 : 2), "Parameter `numFields` should be greater than 0");
+    const expiresAt = fieldTimeIn(name, args[1], unitMs, isRelative ? space.timeMs : 0);
+    const { condition, fields } = (isV2 && v2SelectionIn(args)) || selectionIn(args);
     const answers = fields.map((field) => {
       if (!hash.get(field)) return NO_FIELD;
       if (condition && !condition(hash.expiryOf(field), expiresAt)) return UNCHANGED;
@@ -80,7 +111,7 @@ export function reapFields(space: Keyspace, key: Buffer, limit: number): number 
   return count;
 }
 
-function saveExpired(space: Keyspace, hash: ExpiringHash, event: string, expiredFields: number): void {
+export function saveExpired(space: Keyspace, hash: ExpiringHash, event: string, expiredFields: number): void {
   if (expiredFields === 0) return;
   const { operation } = space;
   space.operation = { ...(operation as CurrentOperation), event, expiredFields };

@@ -1,9 +1,11 @@
 /** Commands that change streams, except for their groups. */
+
 import { OK, type Reply, ReplyError, wrongArity } from "../../../reply.ts";
-import type { Edit } from "../../edit.ts";
+import { type Edit, reportAs } from "../../edit.ts";
 import { at, integer, readOptions, refusal } from "../arguments.ts";
 import { type Id, idOf, LAST_ID, msOf, sequenceOf, textOfId } from "./ids.ts";
 import { idIn, trimmingIn, type WantedId } from "./options.ts";
+import { trimWith } from "./references.ts";
 import { EMPTY_META, Stream } from "./stream.ts";
 
 const MAX_SEQUENCE = 2n ** 64n - 1n;
@@ -21,9 +23,9 @@ function nextId({ id, isPartial }: WantedId, lastId: Id, now: number): Id {
 }
 
 /** XADD key [NOMKSTREAM] [trimming] id field value ... */
-const add: Edit = (space, args) => {
+const add: Edit = (space, args, isV2) => {
   const key = at(args, 0);
-  const { trimming, createsStream, wanted, rest: fields } = trimmingIn(args.slice(1), true);
+  const { trimming, policy, createsStream, wanted, rest: fields } = trimmingIn(args.slice(1), true, isV2);
   if (fields.length === 0 || fields.length % 2 !== 0) return wrongArity("xadd");
   if (wanted.id === 0n && !wanted.isPartial) throw refusal("The ID specified in XADD must be greater than 0-0");
   const stream = Stream.at(space, key);
@@ -31,7 +33,7 @@ const add: Edit = (space, args) => {
   const id = nextId(wanted, stream?.lastId ?? EMPTY_META.lastId, space.timeMs);
   const changed = stream ?? Stream.make(space, key);
   changed.append(id, fields);
-  if (trimming) changed.trim(trimming);
+  if (trimming && trimWith(changed, trimming, policy) > 0) reportAs(space, "xadd xtrim");
   changed.save();
   return textOfId(id);
 };
@@ -44,10 +46,10 @@ const remove: Edit = (space, [key, ...words]) => {
   return removed;
 };
 
-const trim: Edit = (space, [key, ...words]) => {
-  const { trimming = {} } = trimmingIn(words, false);
+const trim: Edit = (space, [key, ...words], isV2) => {
+  const { trimming = {}, policy } = trimmingIn(words, false, isV2);
   const stream = Stream.at(space, key as Buffer);
-  const removed = stream?.trim(trimming) ?? 0;
+  const removed = stream ? trimWith(stream, trimming, policy) : 0;
   if (removed > 0) stream?.save();
   return removed;
 };

@@ -20,7 +20,7 @@ interface OpenGroup {
 
 const groupsOf = (stream: Stream): Groups => new Groups(stream.parts);
 
-function checkedName(word: Buffer | undefined): Buffer {
+export function checkedName(word: Buffer | undefined): Buffer {
   const name = word ?? Buffer.alloc(0);
   if (name.length > MAX_NAME_BYTES) throw refusal(`names of groups and consumers have at most ${MAX_NAME_BYTES} bytes`);
   return name;
@@ -117,7 +117,7 @@ const GROUP_SUBCOMMANDS: Readonly<Record<string, SubcommandEdit>> = {
 };
 
 /** Creates the consumer if needed, and records when it was last seen. */
-function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
+export function touchConsumer(space: Keyspace, groups: Groups, group: Buffer, name: Buffer, isActive: boolean): void {
   const now = space.timeMs;
   const known = groups.consumer(group, name);
   if (!known && space.operation) space.operation = { ...space.operation, event: "xgroup-createconsumer" };
@@ -168,7 +168,7 @@ const acknowledge: Edit = (space, [key, name, ...words]) => {
   return done;
 };
 
-const openForConsumer = (
+export const openForConsumer = (
   space: Keyspace,
   key: Buffer | undefined,
   name: Buffer | undefined,

@@ -10,6 +10,7 @@
 
 import { allocate, concat, copyOf, tailOf } from "../../../buffers.ts";
 import { sizedLength, writeSized } from "../../bytes.ts";
+import { MAX_LONG } from "../arguments.ts";
 import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";
 
@@ -23,7 +24,17 @@ export const MAX_NAME_BYTES = 800;
 const UNKNOWN_READ = 2 ** 48 - 1;
 /** Clients can set any count. Higher ones are stored as this. */
 const MAX_READ = UNKNOWN_READ - 1;
-const MAX_DELIVERIES = 2 ** 32 - 1;
+export const MAX_DELIVERIES = 2 ** 32 - 1;
+
+/** The highest count stands for Redis' highest, by which XNACK FATAL marks an entry. */
+export const deliveriesReply = (deliveries: number): number | bigint =>
+  deliveries === MAX_DELIVERIES ? MAX_LONG : deliveries;
+
+/** Entries that XNACK has released belong to a consumer of this name, which was never seen. Clients don't see it. */
+export const NO_OWNER = Buffer.alloc(0);
+export const isRealConsumer = ({ name, seenAt }: Consumer): boolean => name.length > 0 || seenAt > 0;
+export const isReleased = ({ consumer, deliveredAt }: PendingEntry): boolean =>
+  consumer.length === 0 && deliveredAt === 0;
 
 export interface Group {
   readonly name: Buffer;
@@ -166,6 +177,13 @@ export class Groups extends GroupsReader {
   /** Assigns the entry to this consumer. */
   deliver(group: Uint8Array, entry: PendingEntry): void {
     this.deliverAll(group, entry.consumer, [entry]);
+  }
+
+  /** Makes the entry pending without an owner, and idle enough for any claim. */
+  release(group: Uint8Array, id: Id, deliveries: number): void {
+    if (!this.consumer(group, NO_OWNER))
+      this.putConsumer(group, { name: NO_OWNER, seenAt: 0, activeAt: 0, pending: 0 });
+    this.deliver(group, { id, consumer: NO_OWNER, deliveredAt: 0, deliveries });
   }
 
   /** Like `deliver` for each entry, but writes the consumer's row only once. */

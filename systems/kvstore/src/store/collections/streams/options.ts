@@ -30,7 +30,26 @@ export function boundIn(word: Buffer | undefined, isEnd: boolean): Id {
 const DEFAULT_APPROXIMATE_LIMIT = 10_000;
 const MAXLEN_AND_MINID = "syntax error, MAXLEN and MINID options at the same time are not compatible";
 
+/** An entry that is removed stays pending (KEEPREF), or does not (DELREF). ACKED keeps it until all groups are done. */
+export type ReferencePolicy = "KEEPREF" | "DELREF" | "ACKED";
+
+export const isReferencePolicy = (option: string): option is ReferencePolicy =>
+  option === "KEEPREF" || option === "DELREF" || option === "ACKED";
+
+const isIdempotence = (option: string): boolean => option === "IDMP" || option === "IDMPAUTO";
+
+/** Whether the arguments of XADD or XTRIM, with the key, have an option that Redis 7 lacks. */
+export function hasV2Option(args: Args): boolean {
+  for (let at = 1; ; at++) {
+    const option = keyword(args[at]);
+    if (option === "MAXLEN" || option === "MINID") at += ["~", "="].includes(keyword(args[at + 1])) ? 2 : 1;
+    else if (option === "LIMIT") at++;
+    else if (option !== "NOMKSTREAM") return isReferencePolicy(option) || isIdempotence(option);
+  }
+}
+
 interface TrimmingWords {
+  readonly policy: ReferencePolicy | undefined;
   /** Undefined if nothing is to be trimmed. */
   readonly trimming: TrimOptions | undefined;
   readonly createsStream: boolean;
@@ -57,7 +76,8 @@ function parseAddId(word: Buffer): WantedId {
 }
 
 /** Parses `MAXLEN|MINID [=|~] threshold`, `LIMIT count` and XADD's `NOMKSTREAM`, in any order, up to XADD's id. */
-export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
+export function trimmingIn(words: Args, isAdd: boolean, isV2 = false): TrimmingWords {
+  let policy: ReferencePolicy | undefined;
   let threshold: Pick<TrimOptions, "length" | "minId"> | undefined;
   let isApproximate = false;
   let createsStream = true;
@@ -77,12 +97,16 @@ export function trimmingIn(words: Args, isAdd: boolean): TrimmingWords {
       limit = integer(words[++at]);
       if (limit < 0) throw refusal("The LIMIT argument must be >= 0.");
     } else if (isAdd && option === "NOMKSTREAM") createsStream = false;
+    else if (isV2 && !policy && isReferencePolicy(option)) policy = option;
+    else if (isV2 && isAdd && isIdempotence(option))
+      throw refusal(`XADD ${option} is not supported, and nothing was added. To add an entry only once, give it an id`);
     else if (isAdd) {
       wanted = parseAddId(words[at++] as Buffer);
       break;
     } else throw refusal("syntax error");
   }
-  return { trimming: trimmingOf(threshold, isApproximate, limit, isAdd), createsStream, wanted, rest: words.slice(at) };
+  const trimming = trimmingOf(threshold, isApproximate, limit, isAdd);
+  return { trimming, policy, createsStream, wanted, rest: words.slice(at) };
 }
 
 function lengthIn(word: Buffer | undefined): number {

@@ -6,6 +6,7 @@
 import { allocate, copyOf, copyRange } from "../../../buffers.ts";
 import { setUint48, uint48At } from "../../bytes.ts";
 import type { Keyspace, ReadableKeyspace, Row } from "../../keyspace.ts";
+import { withTemporaryMemory } from "../../meter.ts";
 import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
 import { CollectionParts, newCollection, PartsReader, PREFIX_BYTES, partValueIn } from "../parts.ts";
 import { decodeRun, runBytes, writeRun } from "../runs.ts";
@@ -54,6 +55,16 @@ export class StreamReader {
   get(id: Id): StreamEntry | undefined {
     const value = this.parts.get(ENTRIES, idBytes(id));
     return value && { id, fields: decodeRun(value) };
+  }
+
+  has(id: Id): boolean {
+    return withTemporaryMemory(() => this.parts.find(ENTRIES, idBytes(id)) !== undefined);
+  }
+
+  /** Like `range`, for all ids without their fields. */
+  *ids(): Generator<Id> {
+    for (const { key } of this.parts.rows(ENTRIES, { start: idBytes(this.meta.firstId), keysOnly: true }))
+      yield idIn(key, PREFIX_BYTES);
   }
 
   /** The id of the first entry; 0 if there is none. */
@@ -190,6 +201,13 @@ export class Stream {
     const last = old.at(-1);
     if (last) writeId(this.#meta, idIn(last, PREFIX_BYTES) + 1n, FIRST_ID_AT);
     return old.length;
+  }
+
+  /** Removes an entry that exists. Unlike `remove`, and as in Redis, it leaves the highest deleted id as it is. */
+  trimEntry(id: Id, isOldest: boolean): void {
+    this.parts.remove(ENTRIES, idBytes(id));
+    this.size--;
+    if (isOldest) writeId(this.#meta, id + 1n, FIRST_ID_AT);
   }
 
   /** Rounds `max` down to whole blocks of the oldest entries, so that most approximate trims have nothing to do. */
