@@ -62,23 +62,21 @@ export async function replacementsOf(context: BridgeContext, pending: Pending): 
     },
   });
   const isMove = vaultMoveIn(readTransaction(payout.transaction)) !== undefined;
-  const moveAt = (feeRate: number) => (isMove ? mover?.plan(order, feeRate) : undefined);
-  const move: Way = { draft, planAt: (feeRate) => moveAt(feeRate)?.move };
+  const move: Way = { draft, planAt: (feeRate) => mover?.plan(order, feeRate).move };
   // Multisig signers select the coins themselves. A consolidation must leave enough of the limit for the payout.
   const same = isMove
     ? move
     : vault.quorum || payout.numbers.length === 0
       ? wayFor(own)
       : withSameCoins(context, pending, own);
-  // Otherwise anybody could hold up a change of signers, with a withdrawal that waits for lower fees.
-  const dueMove: Way = { draft, planAt: (feeRate) => mover?.plan(order, feeRate).move };
-  const ways = [same, wayFor(all), ...(vault.quorum && !isMove ? [dueMove] : [])];
+  // Without the move, anybody could hold up a change of signers, by a withdrawal that waits for lower fees.
+  const ways = [same, wayFor(all), ...(vault.quorum && !isMove ? [move] : [])];
   return {
     // A move that the next vault's signers refuse must not hold up withdrawals.
     ways: isMove && mover?.signer.isRefused ? ways.reverse() : ways,
     own,
     obstaclesAt: (feeRate) => plan(others, feeRate).obstacles,
-    moveProblemAt: (feeRate) => moveAt(feeRate)?.problem,
+    moveProblemAt: (feeRate) => (isMove ? mover?.plan(order, feeRate).problem : undefined),
   };
 }
 
