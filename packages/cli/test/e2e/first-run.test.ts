@@ -1,10 +1,8 @@
-/** The other systems as a new user meets them. kvstore is in the quick run. */
+/** The chains as a new user meets them. The leaders of the stores are killed in those systems' own drills. */
 import { poll } from "@coracle/testing";
 import { expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
-import { expectNoLossAtFailover, up } from "../smoke/new-user.ts";
-
-it("whitewater loses no acknowledged write when its leader is killed", () => expectNoLossAtFailover("whitewater"));
+import { up } from "../smoke/new-user.ts";
 
 it.each([
   ["blockchain", "miner-0", /^(miner|webserver)-[01]$/, 4],

@@ -57,6 +57,12 @@ export const forgetfulDns = "dnsCacheSeconds: 0\n";
  */
 const net = 100 + 10 * Number(process.env.VITEST_POOL_ID ?? 0);
 
+/** Node.js 20 optimizes functions so early that these short-lived processes spend a seventh of their CPU time on it. */
+const optimizesLater = process.version.startsWith("v20.") && {
+  CORACLE_V8_FLAGS: "--interrupt-budget=1000000",
+  NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, "v8-flags.cjs"))}`,
+};
+
 /** `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. */
 export async function install(settings = "", variables: Readonly<Record<string, string>> = {}): Promise<Installation> {
   await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs"), "--no-types"]);
@@ -65,6 +71,7 @@ export async function install(settings = "", variables: Readonly<Record<string, 
   const env = {
     ...process.env,
     ...GO_CLIENT_ENV,
+    ...optimizesLater,
     ...variables,
     CORACLE_HOME: home,
     KUBECONFIG: join(home, "kubeconfig"),

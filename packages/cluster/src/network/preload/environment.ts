@@ -38,6 +38,7 @@ export function preloadEnvironment(options: PodNetworkOptions): Record<string, s
     ...(policyFile !== undefined && { CORACLE_NETWORK_POLICY: policyFile }),
     ...(faultsFile !== undefined && { CORACLE_FAULTS: faultsFile }),
     ...(plan.ports && { CORACLE_PORTS: plan.ports.dir }),
+    ...(process.env.CORACLE_V8_FLAGS && { CORACLE_V8_FLAGS: process.env.CORACLE_V8_FLAGS }),
   };
 }
 

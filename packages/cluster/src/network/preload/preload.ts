@@ -24,4 +24,6 @@ if (settings) {
   installFaults(settings.faultsFile, settings.hasOwnNetwork);
   // Needed so that `import { lookup } from "node:dns"` also gets the changed function.
   syncBuiltinESMExports();
+  const flags = process.env.CORACLE_V8_FLAGS;
+  if (flags) process.getBuiltinModule("node:v8").setFlagsFromString(flags);
 }
