@@ -24,6 +24,7 @@ const PROGRAMS = {
   weed: "WEED",
   anvil: "ANVIL",
   bcoin: "BCOIN",
+  "a folder with BullMQ": "BULLMQ",
   "another checkout": "BASELINE",
   "wasmoon and the other libraries": "LIBRARIES",
 };
@@ -46,6 +47,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
   "kvstore-large": { needs: ["kvrocks"] },
   "kvstore-shards": { needs: ["valkey-server"] },
+  "kvstore-migration": { needs: ["kubectl", "valkey-server", "a folder with BullMQ"] },
   backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
   "whitewater-calls": { needs: ["etcd"] },

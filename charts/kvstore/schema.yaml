@@ -18,6 +18,7 @@ readService: service
 sentinelService: service
 backup.cronJob.size: quantity
 backup.cronJob.resources: resources
+migration.resources: resources
 replicaCount: { type: integer, minimum: 0 }
 auth.enabled: { type: boolean }
 service: service

@@ -164,6 +164,19 @@ startFromBackup:
   # For encrypted backups: a Secret with the age private key under `key`.
   existingKeySecret: ""
 
+# A pod for `kvstore migrate`, which moves a running Redis or Valkey here. It does nothing until `kvstore migrate start`.
+migration:
+  # Turns it on. The keys: url, and as needed password, ca.crt, tls.crt, tls.key and sni.
+  existingSecret: ""
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+      # The source's dump, and 1Gi for writes that wait.
+      ephemeral-storage: 2Gi
+    limits:
+      memory: 1Gi
+
 image:
   # The name in the registry. Default: kvstore.
   repository: ""

@@ -5,7 +5,9 @@ import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "..
 import { passwordsIn } from "../password-lines.ts";
 import { passwordsFrom } from "../server/passwords.ts";
 import { VERSION } from "../server/version.ts";
+import { parsePositive, parseWhole } from "./arguments.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
+import { addMigrate } from "./migrate/commands.ts";
 import { withProgress } from "./restore-progress.ts";
 import { describeChecked, describeRestore } from "./restore-report.ts";
 import { readLayout } from "./shards/layout.ts";
@@ -64,19 +66,9 @@ function program(): Command {
   addSwitchover(command);
   addBackup(command);
   addRestore(command);
+  addMigrate(command, () => targetOf(command));
   addInitRole(command);
   return command;
-}
-
-function parsePositive(text: string): number {
-  const value = Number(text);
-  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError("expected a whole number above 0");
-  return value;
-}
-
-function parseWhole(text: string): number {
-  if (!/^\d+$/.test(text)) throw new InvalidArgumentError("expected a whole number from 0 on");
-  return Number(text);
 }
 
 function database(text: string): number {
@@ -165,7 +157,7 @@ function addRestore(command: Command): void {
     .description("load a backup, or dumps of Redis or Valkey, and verify them; the path may be a folder of backups")
     .option(
       "--from <name>",
-      "which backup of the folder; or redis://host:port, whose dump is first saved at the path",
+      "which backup of the folder; or redis://host:port, whose dump is first saved at the path (to follow its writes, use migrate)",
       "latest",
     )
     .option("--from-cacert <file>", "with rediss://: CA of its certificate (default: those that Node.js trusts)")

@@ -1,0 +1,176 @@
+/** What the subcommands of `kvstore migrate` do. Results go to stdout, and progress to stderr. */
+import type { Target } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
+import { requestFollower, runAgent } from "../../migration/agent.ts";
+import { beginMigration } from "../../migration/begin.ts";
+import { check } from "../../migration/check/check.ts";
+import { compare } from "../../migration/compare/compare.ts";
+import { abortMigration } from "../../migration/cutover/abort.ts";
+import { cutover } from "../../migration/cutover/cutover.ts";
+import { describeEvent } from "../../migration/follow/events.ts";
+import { follow } from "../../migration/follow/follow.ts";
+import { type Addresses, openStoreSide } from "../../migration/sides.ts";
+import { type MigrationStatus, readMigrationStatus, statusOf } from "../../migration/status.ts";
+import { addressOf } from "../../redis/connection.ts";
+import { saveSafetyCopy } from "../replace.ts";
+import { checkLines, comparisonLines, cutoverLines, findingLine, isError, needsAttention, statusLines, warningLine } from "./reports.ts";
+import { findSource, requireSource, type SourceFlags } from "./source.ts";
+
+/** Each subcommand has only its own. */
+export interface MigrateFlags extends SourceFlags {
+  readonly json?: boolean;
+  readonly quick?: boolean;
+  readonly replace?: string;
+  readonly skipUnsupported?: boolean;
+  readonly force?: boolean;
+  readonly writersStopped?: boolean;
+  readonly dir: string;
+  readonly maxSpool: number;
+  readonly maxPause: number;
+  readonly wait: number;
+}
+
+interface Invocation {
+  readonly flags: MigrateFlags;
+  readonly target: () => Target;
+}
+
+interface Output {
+  readonly json: object;
+  readonly lines: readonly string[];
+  readonly isFailure?: boolean;
+}
+
+const PROGRESS_MS = 3000;
+const OUTCOMES = {
+  finished: "The cutover is done.",
+  aborted: "The migration was aborted.",
+  stopped: "Stopped. The store serves no data until the migration is resumed and cut over, or aborted.",
+};
+
+export const ACTIONS = {
+  async check(call) {
+    const report = progressReporter();
+    const onProgress = (keys: number) => report(`${keys} keys checked`);
+    const result = await check({ ...addressesOf(call), isQuick: call.flags.quick, onProgress });
+    return { json: result, lines: checkLines(result), isFailure: result.findings.some(isError) };
+  },
+  async follow(call) {
+    await begin(call);
+    return followSource(call, call.flags.skipUnsupported, stopSignal());
+  },
+  async start(call) {
+    const { phase } = await begin(call);
+    const isRunning = ["receiving", "copying", "following", "retrying"].includes(phase);
+    const isFollowed = isRunning || (await requestFollower(call.target(), { skipsUnsupported: !!call.flags.skipUnsupported }));
+    const line = isFollowed
+      ? "The migration is running. See: kvstore migrate status"
+      : "The store waits, but no agent has answered. See the agent's log, or run `kvstore migrate follow` or `abort`.";
+    return { json: { isFollowed }, lines: [line], isFailure: !isFollowed };
+  },
+  async agent(call) {
+    const signal = stopSignal();
+    print(call, { json: { kind: "ready" }, lines: ["Ready for: kvstore migrate start"] });
+    await runAgent({
+      target: call.target,
+      follow: async ({ skipsUnsupported }) => print(call, await followSource(call, skipsUnsupported, signal)),
+      onProblem: (message) => print(call, { json: { kind: "problem", message }, lines: [message] }),
+      signal,
+    });
+    return { json: { kind: "exit" }, lines: ["The agent has stopped."] };
+  },
+  async status({ flags, target }) {
+    const status = await readMigrationStatus(target(), findSource(flags));
+    return { json: status, lines: statusLines(status), isFailure: needsAttention(status) };
+  },
+  async compare(call) {
+    const report = progressReporter();
+    const result = await compare({
+      ...addressesOf(call),
+      maxPauseMs: call.flags.maxPause,
+      onProgress: ({ keys }) => report(`${keys.source} keys of the source, ${keys.store} of the store`),
+    });
+    const isEqual = result.differences.length + result.uncomparedKeys === 0;
+    return { json: { isEqual, ...result }, lines: comparisonLines(result), isFailure: !isEqual };
+  },
+  async cutover(call) {
+    const { maxPause: maxPauseMs, wait, writersStopped: areWritersStopped } = call.flags;
+    const result = await cutover({ ...addressesOf(call), maxPauseMs, waitMs: wait * 1000, areWritersStopped, signal: stopSignal() });
+    return { json: result, lines: cutoverLines(result) };
+  },
+  async abort({ flags, target }) {
+    const warnings = await abortMigration(target(), findSource(flags));
+    return { json: { warnings }, lines: ["The copy is dropped, and the store serves clients.", ...warnings.map(warningLine)] };
+  },
+} satisfies Record<string, (call: Invocation) => Promise<Output>>;
+
+export async function runAction(name: keyof typeof ACTIONS, call: Invocation): Promise<void> {
+  const output: Output = await ACTIONS[name](call);
+  print(call, output);
+  if (output.isFailure) process.exitCode = 1;
+}
+
+const addressesOf = ({ flags, target }: Invocation): Addresses => ({ source: requireSource(flags), target: target() });
+
+/** Checks and begins a migration, unless it is under way. Resolves with the status before that. */
+async function begin(call: Invocation): Promise<MigrationStatus> {
+  const { source, target } = addressesOf(call);
+  const { replace, force } = call.flags;
+  await using store = await openStoreSide(target);
+  const statuses = await store.statuses();
+  const status = statusOf(statuses);
+  // A follower that is restarted with the same flags must not replace the store that has taken over.
+  if (status.phase === "finished" && status.keys > 0)
+    throw refusal(`${status.message} To migrate again, empty it first with FLUSHALL on each shard.`);
+  const isNew = statuses.every(({ record }) => record?.phase !== "importing");
+  if (isNew) {
+    if (status.keys > 0 && !replace)
+      throw refusal(`The store is not empty (keys: ${status.keys}). --replace FOLDER backs them up and deletes them.`);
+    const findings = (await check({ source, target, isQuick: true })).findings;
+    for (const finding of findings) note(findingLine(finding));
+    if (findings.some(isError) && !force) throw refusal("The check found errors. To begin all the same, add --force.");
+    if (status.keys > 0 && replace) note(`The present keys are saved in ${await saveSafetyCopy(target, replace)}.`);
+  }
+  await beginMigration({ target, source: addressOf(source), replace: Boolean(replace) });
+  return status;
+}
+
+async function followSource(call: Invocation, skipsUnsupported: boolean | undefined, signal: AbortSignal): Promise<Output> {
+  const { dir, maxSpool, json } = call.flags;
+  const report = progressReporter();
+  const outcome = await follow({
+    ...addressesOf(call),
+    dir,
+    maxSpoolBytes: maxSpool * 2 ** 20,
+    skipsUnsupported,
+    signal,
+    onEvent(event) {
+      if (event.kind === "progress" && !json) report(describeEvent(event));
+      else print(call, { json: event, lines: [describeEvent(event)] });
+    },
+  });
+  return { json: { kind: outcome }, lines: [OUTCOMES[outcome]], isFailure: outcome !== "finished" };
+}
+
+/** Writes a line every few seconds, unless it is the same as the last. */
+function progressReporter(): (text: string) => void {
+  let last = { text: "", at: performance.now() };
+  return (text) => {
+    if (text === last.text || performance.now() - last.at < PROGRESS_MS) return;
+    last = { text, at: performance.now() };
+    note(`progress: ${text}`);
+  };
+}
+
+/** The same signal a second time ends the process at once. */
+function stopSignal(): AbortSignal {
+  const stopping = new AbortController();
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"])
+    process.once(name, () => stopping.abort(new KvStoreError("refused", `Interrupted by ${name}.`)));
+  return stopping.signal;
+}
+
+const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);
+const note = (line: string): void => void process.stderr.write(`${line}\n`);
+const print = ({ flags }: Invocation, { json, lines }: Output): void =>
+  void process.stdout.write(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);

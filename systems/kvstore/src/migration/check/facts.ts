@@ -1,0 +1,109 @@
+/** Asks both sides what the check needs to know. It changes nothing. Undefined stands for a forbidden command. */
+import { type Client, formatReply } from "../../client/client.ts";
+import { readInfo } from "../../redis/connection.ts";
+import { fieldsIn, pairsIn, readConfig, readUsedCommands, type UsedCommand, unlessRefused } from "../../redis/queries.ts";
+import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
+import { MIN_REPLICAS } from "../fence.ts";
+import type { ImportClient } from "../import-client.ts";
+import type { SourceSide, StoreSide } from "../sides.ts";
+
+type Fields = Readonly<Record<string, string>>;
+
+export interface SourceFacts {
+  readonly info: Fields;
+  readonly config: Fields | undefined;
+  readonly commands: readonly UsedCommand[] | undefined;
+  readonly modules: readonly string[] | undefined;
+  readonly users: readonly string[] | undefined;
+  /** The error of each command that is not allowed. */
+  readonly forbidden: Readonly<Partial<Record<keyof typeof PROBES, string>>>;
+}
+
+export interface ShardFacts {
+  readonly config: Fields;
+  readonly users: readonly string[];
+  readonly commands: ReadonlySet<string>;
+  /** NaN if unknown. */
+  readonly freeBytes: number;
+}
+
+export interface Facts {
+  readonly primaries: readonly SourceFacts[];
+  readonly isCluster: boolean;
+  readonly isResharding: boolean;
+  readonly shards: readonly ShardFacts[];
+  readonly isSharded: boolean;
+  /** Without those of a migration that is under way. */
+  readonly storeKeys: number;
+  readonly maxWordBytes: number;
+}
+
+/** Settings on which applications depend. */
+export const SHARED_SETTINGS = ["maxmemory-policy", "notify-keyspace-events"];
+const SOURCE_SETTINGS = [...SHARED_SETTINGS, MIN_REPLICAS, "client-output-buffer-limit"];
+
+/** Each has a word in place of a number, so a server that allows the command objects to that, and does nothing. */
+const PROBES = {
+  PSYNC: ["?", "probe"],
+  REPLCONF: ["listening-port", "probe"],
+  "CONFIG SET": [MIN_REPLICAS, "probe"],
+  "CLIENT PAUSE": ["probe"],
+  "CLIENT KILL": ["ID", "probe"],
+} as const;
+const BAD_NUMBER = /integer|greater than 0|syntax error/;
+
+export const isSupported = (info: Fields): boolean => Number.parseInt(info.redis_version ?? "", 10) >= 7;
+
+export async function readFacts(source: SourceSide, store: StoreSide): Promise<Facts> {
+  const statuses = await store.statuses();
+  return {
+    primaries: await Promise.all(source.primaries.map(({ client }) => readSourceFacts(client))),
+    isCluster: source.isCluster,
+    isResharding: source.isResharding,
+    shards: await Promise.all(store.shards.map(readShardFacts)),
+    isSharded: statuses.some(({ slots }) => slots),
+    storeKeys: statuses.reduce((sum, { record, keys }) => sum + (record?.phase === "importing" ? 0 : keys), 0),
+    maxWordBytes: Math.min(...statuses.map(({ maxWordBytes }) => maxWordBytes)),
+  };
+}
+
+const textsIn = (reply: Reply = null): string[] => itemsOf(reply).map(formatReply);
+const namesIn = (reply: Reply): string[] => itemsOf(reply).map((item) => formatReply(fieldsIn(item).name ?? ""));
+
+async function readSourceFacts(client: Client): Promise<SourceFacts> {
+  const info = await readInfo(client);
+  return {
+    info,
+    config: await readConfig(client, ...SOURCE_SETTINGS).catch(unlessRefused),
+    commands: await readUsedCommands(client).catch(unlessRefused),
+    modules: await client.call("MODULE", "LIST").then(namesIn, unlessRefused),
+    users: await client.call("ACL", "USERS").then(textsIn, unlessRefused),
+    // An older Redis would answer the probe of PSYNC with a dump.
+    forbidden: isSupported(info) ? await findForbidden(client) : {},
+  };
+}
+
+async function findForbidden(client: Client): Promise<SourceFacts["forbidden"]> {
+  const forbidden: Record<string, string> = {};
+  for (const [command, args] of Object.entries(PROBES)) {
+    const [reply] = await client.callEach([[...command.split(" "), ...args]]);
+    if (reply instanceof ReplyError && !BAD_NUMBER.test(reply.message))
+      forbidden[command] = reply.message.replace(/, with args beginning.*/, "");
+  }
+  return forbidden;
+}
+
+async function readShardFacts(shard: ImportClient): Promise<ShardFacts> {
+  const [config, users, commands, info = ""] = await shard.read([
+    ["CONFIG", "GET", "maxmemory", ...SHARED_SETTINGS],
+    ["ACL", "USERS"],
+    ["COMMAND", "LIST"],
+    ["INFO", "persistence"],
+  ]);
+  return {
+    config: Object.fromEntries(pairsIn(config).map(textsIn)),
+    users: textsIn(users),
+    commands: new Set(textsIn(commands)),
+    freeBytes: Number(/^disk_free_bytes:(\d+)/m.exec(formatReply(info))?.[1]),
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * Compares one database while the source takes writes. A key is equal once both sides have shown the same digest. It
+ * differs only if it provably stood still on the source while the store caught up and was read: under WATCH, or, if it
+ * changes too often for that, under a short pause of the source's writers.
+ */
+import { ReplyError } from "../../reply.ts";
+import { type KeyDigest, readDigest } from "./digests.ts";
+import { BATCH_KEYS, callForEach, callOn, type KeyNode, nodeOf, readEach, scanKeys } from "./keyspace.ts";
+
+export interface DatabaseSides {
+  readonly source: readonly KeyNode[];
+  readonly store: readonly KeyNode[];
+  readonly hasFieldExpiry: boolean;
+  /** The time on the source. */
+  now(): number;
+  /** Resolves once the store has all that the source has now. */
+  catchUp(): Promise<void>;
+  /** Runs `work` with the source's writers paused, if they may be. */
+  whilePaused(work: (isStillPaused: () => boolean) => Promise<void>): Promise<void>;
+}
+
+export interface Tally {
+  /** Whether enough differences were found. */
+  isFull(): boolean;
+  count(side: "source" | "store", keys: number): void;
+  differs(key: Buffer, reason: string): void;
+  skip(key: Buffer, reason: string): void;
+}
+
+type Digest = KeyDigest | ReplyError;
+
+interface Mismatch {
+  readonly key: Buffer;
+  readonly source: Digest;
+  readonly store: Digest;
+}
+
+const LARGE_KEY_BYTES = 64 * 1024;
+const RECHECKS = 2;
+const MAX_HOT_KEYS = 1000;
+const MAX_PAUSES = 3;
+const CHANGING = "keeps changing or expiring";
+
+export class DatabaseComparison {
+  readonly #sides: DatabaseSides;
+  readonly #tally: Tally;
+  readonly #suspects: Buffer[] = [];
+  readonly #hot = new Map<string, Buffer>();
+
+  constructor(sides: DatabaseSides, tally: Tally) {
+    this.#sides = sides;
+    this.#tally = tally;
+  }
+
+  async run(): Promise<void> {
+    await this.#scan("source", (keys) => this.#unequal(keys));
+    await this.#scan("store", async (keys) => {
+      const found = await callForEach(this.#sides.source, keys, "EXISTS");
+      return keys.filter((_, i) => found[i] !== 1);
+    });
+    for (let pauses = 0; pauses < MAX_PAUSES && this.#hot.size > 0 && !this.#tally.isFull(); pauses++)
+      await this.#sides.whilePaused((isStillPaused) => this.#judgeHot(isStillPaused));
+    for (const key of this.#hot.values()) this.#tally.skip(key, CHANGING);
+  }
+
+  async #scan(side: "source" | "store", findSuspects: (keys: readonly Buffer[]) => Promise<Buffer[]>): Promise<void> {
+    for await (const keys of scanKeys(this.#sides[side])) {
+      if (this.#tally.isFull()) return;
+      this.#suspects.push(...(await findSuspects(keys)));
+      this.#tally.count(side, keys.length);
+      if (this.#suspects.length >= BATCH_KEYS) await this.#settle();
+    }
+    await this.#settle();
+  }
+
+  async #settle(): Promise<void> {
+    let keys = this.#suspects.splice(0);
+    for (let round = 0; round < RECHECKS; round++) keys = await this.#unequal(keys, this.#sides.catchUp);
+    for (const key of keys) if (!this.#tally.isFull()) await this.#judgeWatched(key);
+  }
+
+  async #judgeWatched(key: Buffer): Promise<void> {
+    const node = nodeOf(this.#sides.source, key);
+    await callOn(node, "WATCH", key);
+    const [mismatch] = await this.#mismatches([key], true, this.#sides.catchUp);
+    // WATCH misses changes to a stream's groups.
+    const [again] = mismatch ? await this.#digests("source", [key], true) : [];
+    const [, executed] = await node.read([["MULTI"], ["EXEC"]]);
+    if (!mismatch) return;
+    const stoodStill = Array.isArray(executed) && JSON.stringify(again) === JSON.stringify(mismatch.source);
+    if (stoodStill && !this.#isOverdue(mismatch)) this.#report(mismatch);
+    else if (this.#hot.size < MAX_HOT_KEYS) this.#hot.set(key.toString("latin1"), key);
+    else this.#tally.skip(key, CHANGING);
+  }
+
+  async #judgeHot(isStillPaused: () => boolean): Promise<void> {
+    await this.#sides.catchUp();
+    for (const { keys, isLarge } of await this.#batches([...this.#hot.values()])) {
+      const mismatches = await this.#mismatches(keys, isLarge);
+      for (const key of keys) this.#hot.delete(key.toString("latin1"));
+      for (const mismatch of mismatches)
+        if (isStillPaused() && !this.#isOverdue(mismatch)) this.#report(mismatch);
+        else this.#hot.set(mismatch.key.toString("latin1"), mismatch.key);
+      if (!isStillPaused()) return;
+    }
+  }
+
+  /** The source hides what has expired before it deletes it. The store shows it until then. */
+  #isOverdue({ store }: Mismatch): boolean {
+    return !(store instanceof ReplyError) && store.firstExpiry <= this.#sides.now();
+  }
+
+  #report({ key, source, store }: Mismatch): void {
+    if (source instanceof ReplyError) this.#tally.skip(key, `can't be read on the source: ${source.message}`);
+    else if (store instanceof ReplyError) this.#tally.skip(key, `can't be read in the store: ${store.message}`);
+    else this.#tally.differs(key, differenceOf(source, store) as string);
+  }
+
+  async #unequal(all: readonly Buffer[], between?: () => Promise<void>): Promise<Buffer[]> {
+    const found: Mismatch[] = [];
+    for (const { keys, isLarge } of await this.#batches(all))
+      found.push(...(await this.#mismatches(keys, isLarge, between)));
+    return found.map(({ key }) => key);
+  }
+
+  /** The small keys together, and then each large one alone, from the smallest on. That bounds the replies. */
+  async #batches(keys: readonly Buffer[]): Promise<{ keys: readonly Buffer[]; isLarge: boolean }[]> {
+    const sizes = await callForEach(this.#sides.source, keys, "MEMORY", "USAGE");
+    const sized = keys.map((key, i) => ({ key, bytes: Number(sizes[i]) || 0 }));
+    const small = sized.filter(({ bytes }) => bytes <= LARGE_KEY_BYTES).map(({ key }) => key);
+    const large = sized.filter(({ bytes }) => bytes > LARGE_KEY_BYTES).sort((a, b) => a.bytes - b.bytes);
+    const batches = large.map(({ key }) => ({ keys: [key], isLarge: true }));
+    return small.length > 0 ? [{ keys: small, isLarge: false }, ...batches] : batches;
+  }
+
+  async #mismatches(keys: readonly Buffer[], isLarge: boolean, between?: () => Promise<void>): Promise<Mismatch[]> {
+    const readStore = () => this.#digests("store", keys, isLarge);
+    const reading = this.#digests("source", keys, isLarge);
+    const [theirs, ours] = await Promise.all([reading, between ? reading.then(between).then(readStore) : readStore()]);
+    return keys
+      .map((key, i) => ({ key, source: theirs[i] as Digest, store: ours[i] as Digest }))
+      .filter(({ source, store }) => source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store));
+  }
+
+  #digests(side: "source" | "store", keys: readonly Buffer[], isLarge: boolean): Promise<readonly Digest[]> {
+    const { hasFieldExpiry } = this.#sides;
+    return readEach(this.#sides[side], keys, (key) => readDigest(key, { isLarge, hasFieldExpiry }));
+  }
+}
+
+function differenceOf(source: KeyDigest, store: KeyDigest): string | undefined {
+  if (source.type === store.type) {
+    if (source.value !== store.value) return `is a ${source.type} with other content`;
+    if (source.expiresAt === store.expiresAt) return undefined;
+    return `has PEXPIRETIME ${source.expiresAt} on the source, and ${store.expiresAt} in the store`;
+  }
+  if (store.type === "none") return "is missing in the store";
+  if (source.type === "none") return "is only in the store";
+  return `is a ${source.type} on the source, and a ${store.type} in the store`;
+}

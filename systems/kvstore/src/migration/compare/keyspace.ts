@@ -1,0 +1,83 @@
+/** Reads one database of the source or the store, whichever node has each key. */
+import { formatReply } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
+import type { Words } from "../../rdb/commands.ts";
+import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
+import { hasSlot, type SlotRanges, slotOf } from "../../shards/slot.ts";
+import type { Reading } from "./digests.ts";
+
+export interface KeyNode {
+  readonly slots: SlotRanges;
+  /** Error replies are among the results. */
+  read(commands: readonly Words[]): Promise<readonly Reply[]>;
+}
+
+export const BATCH_KEYS = 256;
+/** Errors that would be the same for other keys. */
+const GENERAL_ERROR = /^(NOPERM|NOAUTH|MOVED|ASK|CLUSTERDOWN|LOADING|ERR unknown)/;
+
+export function nodeOf(nodes: readonly KeyNode[], key: Buffer): KeyNode {
+  const slot = slotOf(key);
+  const node = nodes.find(({ slots }) => hasSlot(slots, slot));
+  if (!node) throw stopped(`no node of the source has slot ${slot}`);
+  return node;
+}
+
+const stopped = (why: string): KvStoreError => new KvStoreError("refused", `The comparison can't go on: ${why}`);
+
+/** Rejects for an error reply. */
+export async function callOn(node: KeyNode, ...words: Words): Promise<Reply> {
+  const [reply = null] = await node.read([words]);
+  if (reply instanceof ReplyError) throw stopped(reply.message);
+  return reply;
+}
+
+export async function* scanKeys(nodes: readonly KeyNode[]): AsyncGenerator<readonly Buffer[]> {
+  for (const node of nodes) {
+    let cursor = "0";
+    do {
+      const [next = null, keys = null] = itemsOf(await callOn(node, "SCAN", cursor, "COUNT", `${BATCH_KEYS}`));
+      // Copies, or each key that is kept would hold on to its whole reply.
+      yield itemsOf(keys).map((key) => Buffer.from(key as Buffer));
+      cursor = formatReply(next);
+    } while (cursor !== "0");
+  }
+}
+
+/** Runs a reader for each key, in one pipeline for each node and step. An error reply ends a reader, as its result. */
+export async function readEach<T>(
+  nodes: readonly KeyNode[],
+  keys: readonly Buffer[],
+  begin: (key: Buffer) => Reading<T>,
+): Promise<readonly (T | ReplyError)[]> {
+  const results: (T | ReplyError)[] = [];
+  const readers = keys.map((key, index) => {
+    const reading = begin(key);
+    return { index, reading, node: nodeOf(nodes, key), commands: reading.next().value as readonly Words[] };
+  });
+  const readOn = async (node: KeyNode): Promise<void> => {
+    for (let active = readers.filter((reader) => reader.node === node); active.length > 0; ) {
+      const replies = [...(await node.read(active.flatMap(({ commands }) => commands)))];
+      for (const reader of active) {
+        const step = advance(reader.reading, replies.splice(0, reader.commands.length));
+        if (step.done) results[reader.index] = step.value;
+        else reader.commands = step.value;
+      }
+      active = active.filter(({ index }) => !(index in results));
+    }
+  };
+  await Promise.all(nodes.map(readOn));
+  return results;
+}
+
+function advance<T>(reading: Reading<T>, replies: readonly Reply[]): IteratorResult<readonly Words[], T | ReplyError> {
+  const error = replies.find((reply) => reply instanceof ReplyError);
+  if (error && GENERAL_ERROR.test(error.message)) throw stopped(error.message);
+  return error ? { done: true, value: error } : reading.next(replies);
+}
+
+/** The reply to one command for each key, which is its last argument. */
+export const callForEach = (nodes: readonly KeyNode[], keys: readonly Buffer[], ...words: Words) =>
+  readEach(nodes, keys, function* (key): Reading<Reply> {
+    return (yield [[...words, key]])[0] ?? null;
+  });

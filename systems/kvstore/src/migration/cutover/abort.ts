@@ -1,0 +1,26 @@
+/** Ends a migration in favour of the source. */
+import type { Target } from "../../client/client.ts";
+import { KvStoreError, messageOf } from "../../errors.ts";
+import type { RedisAddress } from "../../redis/connection.ts";
+import { openStoreSide } from "../sides.ts";
+import { statusOf } from "../status.ts";
+import { liftFences } from "./barriers.ts";
+
+/** Drops the copy, and then lifts the fence of an interrupted cutover. May be repeated. Resolves with warnings. */
+export async function abortMigration(target: Target, source?: RedisAddress): Promise<readonly string[]> {
+  await using store = await openStoreSide(target);
+  for (const shard of store.shards) {
+    const statuses = await store.statuses();
+    const { phase, message } = statusOf(statuses);
+    if (phase === "none" || statuses[0]?.record?.phase === "finished")
+      throw new KvStoreError("refused", `${message} Nothing was changed.`);
+    const record = statuses[store.shards.indexOf(shard)]?.record;
+    if (record?.phase === "importing") await shard.abort(record.id);
+  }
+  const advice = "If a cutover was interrupted, run this again to lift its fence.";
+  if (!source) return [`The source was not checked, since --from is missing. ${advice}`];
+  return await liftFences(source).then(
+    (replicas) => replicas.map((replica) => `The replica ${replica} was not checked. ${advice}`),
+    (error: unknown) => [`${messageOf(error)} ${advice}`],
+  );
+}

@@ -1,0 +1,107 @@
+/** The two ways in which a cutover knows that the source takes no more writes. */
+import { pause } from "@coracle/base/async";
+import type { Client } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
+import type { RedisAddress } from "../../redis/connection.ts";
+import { countWrites } from "../../redis/queries.ts";
+import { fence, findFenced, onReplicas, unfence, unfenceCommand } from "../fence.ts";
+import { openSourceSide, type SourceSide, tryOnAll } from "../sides.ts";
+
+/** A cutover calls these in order, but ends with either `reopen` or `complete`. */
+export interface WriteBarrier {
+  /** Whether an earlier run has left it closed. */
+  readonly wasClosed: boolean;
+  /** Does what clients don't notice. */
+  prepare(): Promise<void>;
+  /** Lets writers wait, and resolves with whether they do. */
+  pause(maxPauseMs: number): Promise<boolean>;
+  close(): Promise<void>;
+  /** Rejects if a write may have passed. */
+  confirm(): Promise<void>;
+  reopen(): Promise<void>;
+  complete(): Promise<{ readonly warnings: readonly string[]; readonly unfenceCommand?: string | undefined }>;
+}
+
+const QUIET_MS = 1000;
+const LATE_WRITES = "The store serves clients, but may lack the source's latest writes";
+
+export async function fenceBarrier(source: SourceSide, seed: RedisAddress): Promise<WriteBarrier> {
+  const clients = source.primaries.map(({ client }) => client);
+  const fenced = await findFenced(source);
+  if (!fenced)
+    throw refusal("The source forbids CONFIG, so it can't be fenced. Stop its writers, and add --writers-stopped.");
+  const warnings: string[] = [];
+  const isClosed = async () => (await findFenced(source))?.every(Boolean);
+  let isPaused = false;
+  return {
+    wasClosed: fenced.includes(true),
+    async prepare() {
+      for (const replica of await onReplicas(source, fence))
+        warnings.push(`The replica ${replica} is not fenced, and would take writes after a failover.`);
+    },
+    pause(maxPauseMs) {
+      isPaused = true;
+      return tryOnAll(source, "CLIENT", "PAUSE", `${maxPauseMs}`, "WRITE");
+    },
+    async close() {
+      // All must have answered before any fence is lifted.
+      const fencing = clients.map(fence);
+      await Promise.allSettled(fencing);
+      await Promise.all(fencing);
+    },
+    async confirm() {
+      if (!(await isClosed())) throw refusal("Somebody has reset min-replicas-to-write on the source.");
+    },
+    async reopen() {
+      // These connections come first, since new ones need all nodes to be reachable.
+      await Promise.allSettled(clients.map(unfence));
+      if (isPaused) await tryOnAll(source, "CLIENT", "UNPAUSE");
+      await liftFences(seed);
+    },
+    async complete() {
+      if (!(await isClosed().catch(() => false))) throw refusal(`${LATE_WRITES}: its fence can't be confirmed.`);
+      const isDone = await Promise.all(clients.map(disconnectClients)).then(Boolean, () => false);
+      if (!isDone) warnings.push("The source's clients could not be disconnected. They can still read its old data.");
+      await tryOnAll(source, "CLIENT", "UNPAUSE");
+      await onReplicas(source, disconnectClients);
+      return { warnings, unfenceCommand: (await unfenceCommand(clients[0] as Client))?.join(" ") };
+    },
+  };
+}
+
+/** Resolves with the replicas that may still be fenced. */
+export async function liftFences(seed: RedisAddress): Promise<readonly string[]> {
+  await using source = await openSourceSide(seed);
+  for (const { client } of source.primaries) await unfence(client);
+  return await onReplicas(source, unfence);
+}
+
+const disconnectClients = (client: Client): Promise<unknown> =>
+  client.callAll(["normal", "pubsub"].map((type) => ["CLIENT", "KILL", "TYPE", type]));
+
+/** Checks the operator's word against the source's counts of commands. */
+export function stoppedWriters({ primaries }: SourceSide): WriteBarrier {
+  const count = async (): Promise<number> =>
+    (await Promise.all(primaries.map(({ client }) => countWrites(client)))).reduce((sum, each) => sum + each);
+  let before: number | undefined;
+  return {
+    wasClosed: false,
+    async prepare() {
+      before = await count();
+      await pause(QUIET_MS);
+    },
+    pause: async () => false,
+    close: async () => {},
+    async confirm() {
+      if ((await count()) !== before) throw refusal("The source still runs write commands. See its INFO commandstats.");
+    },
+    reopen: async () => {},
+    async complete() {
+      if (before !== undefined && (await count().catch(() => Number.NaN)) !== before)
+        throw refusal(`${LATE_WRITES}: it ran write commands during the cutover, or stopped answering.`);
+      return { warnings: ["The source is not fenced. Writes to it no longer reach the store."] };
+    },
+  };
+}
+
+const refusal = (why: string): KvStoreError => new KvStoreError("refused", why);

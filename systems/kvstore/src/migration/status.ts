@@ -1,0 +1,104 @@
+/** Where a migration stands. The phase comes from the store's records, and the lag is measured against the source. */
+import type { Target } from "../client/client.ts";
+import { KvStoreError, messageOf } from "../errors.ts";
+import type { RedisAddress } from "../redis/connection.ts";
+import { findFenced } from "./fence.ts";
+import type { ImportStatus } from "./import-client.ts";
+import { heartbeatOf, type Progress, positionOf } from "./progress.ts";
+import { catchUp, openSourceSide, openStoreSide, readStreamEnds, type StoreSide } from "./sides.ts";
+
+const PHASES = {
+  none: "No migration has begun.",
+  stopped: "No follower is running. Run `kvstore migrate follow`, or `start` where an agent runs.",
+  failed: "The follower has failed. Remove the cause and start it again, or run `kvstore migrate abort`.",
+  retrying: "The follower is waiting for a connection.",
+  receiving: "The source is sending its dump.",
+  copying: "The dump is being loaded.",
+  following: "The store follows the source's writes.",
+  finishing: "The cutover has not reached all shards. Run `kvstore migrate cutover` again.",
+  finished: "The cutover is done, and the store serves clients.",
+  aborting: "The abort has not reached all shards. Run `kvstore migrate abort` again.",
+  aborted: "The migration was aborted.",
+} as const;
+
+export type MigrationPhase = keyof typeof PHASES;
+
+export interface MigrationStatus {
+  readonly phase: MigrationPhase;
+  readonly message: string;
+  readonly source?: string | undefined;
+  readonly keys: number;
+  readonly dump?: Pick<Progress, "loadedBytes" | "dumpBytes"> | undefined;
+  /** Why the copy last began anew. */
+  readonly restartReason?: string | undefined;
+  readonly problem?: string | undefined;
+  /** Behind the source's offsets. This and the next two need the source's address. */
+  readonly lagBytes?: number | undefined;
+  /** How long those bytes took to reach all shards. Absent if more than `MAX_MEASURED_LAG_MS`. */
+  readonly lagMs?: number | undefined;
+  /** Whether a primary of the source refuses writes because of a cutover. */
+  readonly isFenced?: boolean | undefined;
+}
+
+export const MAX_MEASURED_LAG_MS = 3000;
+/** The follower reports each second, but its reports queue behind its batches. */
+const MAX_SILENCE_MS = 5000;
+
+export async function readMigrationStatus(target: Target, source?: RedisAddress): Promise<MigrationStatus> {
+  await using store = await openStoreSide(target);
+  const status = statusOf(await store.statuses());
+  if (!source || status.phase === "none") return status;
+  const measured = await measure(source, store, status).catch((error: unknown) =>
+    status.phase === "finished" ? {} : { problem: status.problem ?? messageOf(error) },
+  );
+  return { ...status, ...measured };
+}
+
+export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
+  const phase = phaseOf(statuses);
+  const record = statuses[0]?.record;
+  const heartbeat = record?.phase === "importing" ? heartbeatOf(record) : undefined;
+  return {
+    phase,
+    message: PHASES[phase],
+    source: record?.source,
+    keys: statuses.reduce((sum, { keys }) => sum + keys, 0),
+    dump: heartbeat && { loadedBytes: heartbeat.loadedBytes, dumpBytes: heartbeat.dumpBytes },
+    restartReason: heartbeat?.reason,
+    problem: heartbeat?.problem?.message,
+  };
+}
+
+export const wrongPhase = ({ message, problem }: MigrationStatus): KvStoreError =>
+  new KvStoreError("refused", `The store is not following the source. ${message} ${problem ?? ""}`.trim());
+
+function phaseOf(statuses: readonly ImportStatus[]): MigrationPhase {
+  const { record, nowMs } = statuses[0] as ImportStatus;
+  if (!statuses.some((status) => status.record?.phase === "importing")) return endedPhase(record?.phase);
+  if (record?.phase !== "importing") return record?.phase === "finished" ? "finishing" : "aborting";
+  const heartbeat = heartbeatOf(record);
+  if (heartbeat?.problem?.isFatal) return "failed";
+  if (!heartbeat || heartbeat.isStopped) return "stopped";
+  const lastSeenMs = Math.max(heartbeat.atMs, ...Object.values(record.positions).map(({ atMs }) => atMs));
+  if (nowMs - lastSeenMs > MAX_SILENCE_MS) return "stopped";
+  return heartbeat.problem ? "retrying" : heartbeat.phase;
+}
+
+const endedPhase = (phase?: string): MigrationPhase => (phase === "finished" || phase === "aborted" ? phase : "none");
+
+async function measure(seed: RedisAddress, store: StoreSide, { phase }: MigrationStatus) {
+  await using source = await openSourceSide(seed);
+  const isFenced = (await findFenced(source))?.includes(true);
+  if (phase !== "following") return { isFenced };
+  const [ends, statuses] = [await readStreamEnds(source), await store.statuses()];
+  let lagBytes = 0;
+  for (const { stream, replid, offset } of ends) {
+    const positions = statuses.map(({ record }) => positionOf(record, stream));
+    if (positions.some((position) => position?.replid !== replid))
+      return { isFenced, problem: "The store follows another history: the source has just changed, or is another one." };
+    lagBytes += Math.max(0, ...positions.map((position) => offset - (position?.offset ?? 0)));
+  }
+  const start = performance.now();
+  const hasArrived = await catchUp(source, store, MAX_MEASURED_LAG_MS);
+  return { isFenced, lagBytes, lagMs: hasArrived ? Math.round(performance.now() - start) : undefined };
+}
