@@ -120,7 +120,7 @@ async function begin(call: Invocation): Promise<MigrationStatus> {
   const statuses = await store.statuses();
   const status = statusOf(statuses);
   // A follower that is restarted with the same flags must not replace the store that has taken over.
-  if (status.phase === "finished" && status.keys > 0)
+  if (status.phase === "finished")
     throw refusal(`${status.message} To migrate again, empty it first with FLUSHALL on each shard.`);
   const isNew = statuses.every(({ record }) => record?.phase !== "importing");
   if (isNew) {
@@ -129,9 +129,9 @@ async function begin(call: Invocation): Promise<MigrationStatus> {
     const findings = (await check({ source, target, isQuick: true })).findings;
     for (const finding of findings) note(findingLine(finding));
     if (findings.some(isError) && !force) throw refusal("The check found errors. To begin all the same, add --force.");
-    if (status.keys > 0 && replace) note(`The present keys are saved in ${await saveSafetyCopy(target, replace)}.`);
+    if (replace) note(`The present keys are saved in ${await saveSafetyCopy(target, replace)}.`);
   }
-  await beginMigration({ target, source: addressOf(source), replace: Boolean(replace) });
+  await beginMigration({ target, source: addressOf(source), replace: isNew && Boolean(replace) });
   return status;
 }
 

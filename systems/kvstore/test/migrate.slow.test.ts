@@ -1,0 +1,254 @@
+/** What runs beside the follower of a migration: check, compare, cutover, abort, the agent and the command line. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePort, programIn, until } from "@coracle/testing";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { findSource } from "../src/cli/migrate/source.ts";
+import { runProgram } from "../src/cli/program.ts";
+import { Client, callOnce, type Target } from "../src/client/client.ts";
+import { KvStoreError } from "../src/errors.ts";
+import { requestFollower, runAgent } from "../src/migration/agent.ts";
+import { check } from "../src/migration/check/check.ts";
+import { compare } from "../src/migration/compare/compare.ts";
+import { abortMigration } from "../src/migration/cutover/abort.ts";
+import { cutover } from "../src/migration/cutover/cutover.ts";
+import { fence } from "../src/migration/fence.ts";
+import { ImportClient } from "../src/migration/import-client.ts";
+import { askSource } from "../src/migration/source.ts";
+import { readMigrationStatus, statusOf } from "../src/migration/status.ts";
+import { openRedis, parseRedisUrl } from "../src/redis/connection.ts";
+import { send, wordsOf } from "./support/conversation.ts";
+import { SETUP_COMMANDS } from "./support/every-type.ts";
+import { sharedSolo, tempDir } from "./support/fixtures.ts";
+import { Following } from "./support/following.ts";
+import { startRedisAt } from "./support/redis-server.ts";
+import { ShardedStore } from "./support/shards.ts";
+
+const VALKEY = programIn("VALKEY_9", "valkey-server 9");
+const PATIENT = { maxPauseMs: 30_000, waitMs: 30_000 };
+
+async function startSource(flags = "") {
+  const server = await startRedisAt(VALKEY as string, ...wordsOf(`--repl-diskless-sync-delay 0 --shutdown-timeout 0 ${flags}`));
+  const run = async (...lines: string[]) => (await send(server.port, ...lines.map(wordsOf))).join("\n");
+  const says = (line: string, text: string) => until(async () => (await run(line)).includes(text), text);
+  const url = `redis://127.0.0.1:${server.port}`;
+  return { ...server, run, says, url, source: parseRedisUrl(url) };
+}
+
+type Source = Awaited<ReturnType<typeof startSource>>;
+
+const reachFollowing = (target: Target) => until(async () => (await readMigrationStatus(target)).phase === "following");
+
+async function follow({ source }: Source, target: Target): Promise<Following> {
+  const following = await Following.begin(source, target);
+  await following.caughtUp();
+  return following;
+}
+
+/** Resolves with the last acknowledged value, once a write fails. */
+async function countUp({ source }: Source, key: string): Promise<string> {
+  await using client = await openRedis(source, 60_000);
+  let count = 0;
+  while (await client.call("INCR", key).catch(() => false)) count++;
+  return `${count}`;
+}
+
+/** Runs `hook` before each command that any client sends with `call`. */
+function beforeCalls(hook: (line: string) => unknown): void {
+  const { call } = Client.prototype;
+  vi.spyOn(Client.prototype, "call").mockImplementation(async function (this: Client, ...words) {
+    await hook(words.join(" "));
+    return call.apply(this, words);
+  });
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+it("reads the source from a Secret's files, unless a flag or variable names it", () => {
+  const dir = tempDir();
+  for (const [name, text] of Object.entries({ url: "rediss://mover@old\n", password: "p@ss \n", "ca.crt": "CA" }))
+    writeFileSync(join(dir, name), text);
+  const env = { KVSTORE_SOURCE_DIR: dir };
+  expect(findSource({}, env)).toEqual({ host: "old", port: 6379, tls: { ca: "CA" }, login: [["AUTH", "mover", "p@ss "]] });
+  expect(findSource({ from: "redis://new" }, { ...env, KVSTORE_SOURCE_PASSWORD: "x" })?.login).toEqual([["AUTH", "x"]]);
+  expect(() => findSource({ from: "redis://old/3" }, {})).toThrow("moves all databases");
+});
+
+describe.skipIf(!VALKEY)("a store without shards", () => {
+  const solo = sharedSolo();
+  const sidesOf = ({ source }: Source) => ({ source, target: solo.target, ...PATIENT });
+
+  it("is migrated to from the command line, and not replaced by a follower that starts again", async () => {
+    await using redis = await startSource();
+    await Promise.all([redis.run("set a 1"), callOnce(solo.target, "SET", "old", "1")]);
+    const lines: string[] = [];
+    for (const stream of [process.stdout, process.stderr])
+      vi.spyOn(stream, "write").mockImplementation((text) => lines.push(String(text)) > 0);
+    const migrate = (...args: string[]) => runProgram(["migrate", ...args, "--from", redis.url, "--port", `${solo.target.port}`]);
+    const flags = ["--dir", tempDir(), "--replace", tempDir()];
+    await expect(migrate("follow")).rejects.toThrow("not empty (keys: 1)");
+    const following = migrate("follow", ...flags);
+    await reachFollowing(solo.target);
+    await migrate("status", "--json");
+    expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ keys: 1, lagMs: expect.any(Number), isFenced: false });
+    expect([await migrate("compare"), await migrate("cutover", "--max-pause", "30000"), await following]).toEqual([0, 0, 0]);
+    expect(lines.join("")).toMatch(/keys are saved in .*0 differences.*The store serves 1 key\. Writes paused for \d+ ms/s);
+    await expect(migrate("follow", ...flags)).rejects.toThrow("The cutover is done");
+    expect(await send(solo.server.port, ["get", "a"], ["exists", "old"])).toEqual(["$1 1", ":0"]);
+  });
+
+  it("names what won't work beforehand", async () => {
+    await using redis = await startSource("--databases 20 --repl-backlog-size 64mb");
+    await callOnce(solo.target, "FLUSHALL");
+    await redis.run("set a 1", "client setname app", "xgroup create s g $ mkstream");
+    expect(await check(sidesOf(redis))).toMatchObject({ keys: 2, areKeysChecked: true, findings: [] });
+    await redis.run(`set ${"k".repeat(2000)} 1`, "pfadd h a", "pfdebug encoding h", "select 17", "set a 1");
+    await redis.run("config set notify-keyspace-events Ex", "acl setuser app on >pw ~* +@all -psync -config");
+    const levels = (await check(sidesOf(redis))).findings.map(({ level, topic }) => `${level} ${topic}`);
+    expect(levels).toEqual(["error commands", "error databases", "warning users", "warning settings", "error data"]);
+    const limited = await check({ target: solo.target, source: { ...redis.source, login: [["AUTH", "app", "pw"]] } });
+    expect(JSON.stringify(limited)).toMatch(/"areKeysChecked":false.*forbids replication \(NOPERM.*--writers-stopped/);
+  });
+
+  it("is compared under writes, and each planted difference is found", async () => {
+    await using redis = await startSource();
+    await send(redis.port, ...SETUP_COMMANDS);
+    await redis.run("setrange wide 1500000 x", "pfadd sketch a", "hexpire hash 9000 fields 1 f", "select 2", "set far 1");
+    await using following = await follow(redis, solo.target);
+    await redis.run("pfadd sketch b", "pfcount sketch", "incr hot");
+    await reachFollowing(solo.target);
+    // The counter changes whenever the store is about to be read, unless writers are paused.
+    let isPaused = false;
+    beforeCalls(async (line) => {
+      if (/^CLIENT (UN)?PAUSE/.test(line)) isPaused = !line.includes("UN");
+      if (line === "INFO replication" && !isPaused) await redis.run("incr hot");
+    });
+    expect(await compare(sidesOf(redis))).toMatchObject({ keys: { source: 19, store: 19 }, differences: [], uncomparedKeys: 0 });
+
+    const planted = [
+      ...["del text", "set extra 1", "set set 1", "persist later", "setrange wide 1400000 y", "pfadd sketch c"],
+      ...["lset large-list 2999 x", "sadd large-set x", "hset large-hash f7 x", "hpersist hash fields 1 f"],
+      ...["zincrby large-scores 0.001 m999", "xack stream group 1-1", "incrby hot 1000"],
+    ].map(wordsOf);
+    const commands = [...planted, ["function", "flush"]].map((words) => ({ database: 0, words }));
+    commands.push({ database: 5, words: ["set", "stray", "1"] });
+    const shard = following.shards[0] as ImportClient;
+    await shard.apply((await shard.status()).record?.id ?? "", { stream: "planted", from: "", to: "1", commands });
+    const { differences, pausesMs } = await compare(sidesOf(redis));
+    const names = differences.map((line) => /(?:key "|library )([\w-]+)/.exec(line)?.[1]);
+    expect(names.sort()).toEqual([...planted.map(([, key]) => key), "lib", "stray"].sort());
+    expect(pausesMs).toHaveLength(1);
+    expect((await compare({ ...sidesOf(redis), maxPauseMs: 0 })).uncompared).toEqual(['the key "hot" keeps changing or expiring']);
+
+    const status = await shard.status();
+    expect(statusOf([{ ...status, nowMs: status.nowMs + 6000 }]).phase).toBe("stopped");
+  });
+
+  it.each(["+@all", "-client|pause"])("takes over each acknowledged write, and fences the replica too (%s)", async (rule) => {
+    await using redis = await startSource("--min-replicas-max-lag 0");
+    await using replica = await startSource(`--replicaof 127.0.0.1 ${redis.port}`);
+    await redis.run(`acl setuser default ${rule}`, "set a 1", "wait 1 0");
+    await using _ = await follow(redis, solo.target);
+    const counting = countUp(redis, "counter");
+    await redis.says("exists counter", ":1");
+    const { warnings, unfenceCommand = "" } = await cutover(sidesOf(redis));
+    expect([String(await callOnce(solo.target, "GET", "counter")), warnings]).toEqual([await counting, []]);
+    for (const node of [redis, replica]) expect(await node.run("replicaof no one", "set a 2")).toContain("NOREPLICAS");
+    expect(await redis.run(unfenceCommand, "set a 2", "config get min-replicas-max-lag")).toMatch(/^\+OK\n\+OK\n.* 0$/);
+  });
+
+  it("lifts the fence if the last write does not arrive", async () => {
+    await using redis = await startSource();
+    await using following = await follow(redis, solo.target);
+    let isFenced = false;
+    beforeCalls(async (line) => {
+      if (!line.endsWith("min-replicas-to-write 1000000")) return;
+      await following.stop();
+      await redis.run("client unpause", "set late 1");
+      isFenced = true;
+    });
+    while (!isFenced)
+      await expect(cutover({ ...sidesOf(redis), maxPauseMs: 300 })).rejects.toThrow(/within 300 ms.*the source takes writes/s);
+    expect(await redis.run("set a 1")).toBe("+OK");
+    await expect(callOnce(solo.target, "GET", "a")).rejects.toThrow("LOADING");
+  });
+
+  it("shows and lifts the fence of a killed cutover, but not that of a running one", async () => {
+    await using redis = await startSource();
+    await using following = await follow(redis, solo.target);
+    await following.stop();
+    await redis.run("set late 1");
+    await askSource(redis.source, "a fence", async (client) => {
+      await client.call("CLIENT", "SETNAME", "kvstore-cutover");
+      await fence(client);
+      await expect(cutover(sidesOf(redis))).rejects.toThrow("Another cutover is running");
+    });
+    expect(await readMigrationStatus(solo.target, redis.source)).toMatchObject({ phase: "stopped", isFenced: true });
+    await expect(cutover({ ...sidesOf(redis), maxPauseMs: 30 })).rejects.toThrow("No follower is running");
+    expect(await redis.run("set a 1")).toBe("+OK");
+    await askSource(redis.source, "a fence", fence);
+    expect(await abortMigration(solo.target, redis.source)).toEqual([]);
+    expect([await redis.run("set a 1"), await callOnce(solo.target, "DBSIZE")]).toEqual(["+OK", 0]);
+  });
+
+  it("checks that the writers have stopped, where CONFIG is forbidden", async () => {
+    await using redis = await startSource("--rename-command config hidden");
+    await using _ = await follow(redis, solo.target);
+    await expect(cutover(sidesOf(redis))).rejects.toThrow("add --writers-stopped");
+    const options = { ...sidesOf(redis), areWritersStopped: true };
+    beforeCalls((line) => line === "INFO commandstats" && redis.run("set a 1"));
+    await expect(cutover(options)).rejects.toThrow("still runs write commands");
+    vi.restoreAllMocks();
+    expect(await cutover(options)).toMatchObject({ keys: 1, warnings: [expect.stringContaining("not fenced")] });
+  });
+
+  it("has an agent that follows once for each request, also if that fails", async () => {
+    await using redis = await startSource();
+    await using _ = await follow(redis, solo.target);
+    const [stopping, target] = [new AbortController(), vi.fn(() => solo.target)];
+    const fail = vi.fn(() => Promise.reject(new KvStoreError("refused", "no")));
+    const agent = runAgent({ target, follow: fail, onProblem: () => {}, signal: stopping.signal });
+    for (const skipsUnsupported of [false, true]) {
+      await requestFollower({ ...solo.target, timeoutMs: 0 }, { skipsUnsupported });
+      const polls = target.mock.calls.length;
+      await until(() => target.mock.calls.length > polls + 2);
+    }
+    stopping.abort();
+    await agent;
+    expect(fail.mock.calls).toMatchObject([[{ skipsUnsupported: false }], [{ skipsUnsupported: true }]]);
+  });
+});
+
+describe.skipIf(!VALKEY)("two shards", () => {
+  let store: ShardedStore;
+  beforeAll(async () => {
+    store = await ShardedStore.create({ wanted: 2 });
+    await store.balanced();
+  });
+  afterAll(() => store[Symbol.asyncDispose]());
+
+  it("take over from a cluster, whose fence stays if only the first shard has finished", async () => {
+    const target = { host: "127.0.0.1", port: (await store.primary(0)).replica.server.port, timeoutMs: 60_000 };
+    const busPort = await freePort();
+    await using low = await startSource(`--cluster-enabled yes --cluster-port ${busPort}`);
+    await using high = await startSource(`--cluster-enabled yes --cluster-port ${await freePort()}`);
+    await low.run("cluster addslotsrange 0 4999");
+    await high.run("cluster addslotsrange 5000 16383", `cluster meet 127.0.0.1 ${low.port} ${busPort}`);
+    for (const node of [low, high]) await node.says("cluster info", "cluster_state:ok");
+    await Promise.all([low.run("set b 0"), high.run("set a 0", "set c 0")]);
+    const options = { source: low.source, target, ...PATIENT };
+    await using _ = await follow(low, target);
+    await reachFollowing(target);
+    const counting = Promise.all([countUp(high, "a"), countUp(low, "b")]);
+    expect(await compare(options)).toMatchObject({ keys: { source: 3, store: 3 }, differences: [], uncomparedKeys: 0 });
+
+    const { finish } = ImportClient.prototype;
+    const lost = new KvStoreError("connection", "The shard is gone.");
+    vi.spyOn(ImportClient.prototype, "finish").mockImplementationOnce(finish).mockRejectedValueOnce(lost);
+    await expect(cutover(options)).rejects.toMatchObject({ code: "uncertain" });
+    await expect(abortMigration(target, low.source)).rejects.toThrow("has not reached all shards");
+    expect([await low.run("incr b"), await high.run("incr a")].join()).toMatch(/NOREPLICAS.*NOREPLICAS/);
+    expect(await cutover(options)).toMatchObject({ keys: 3, warnings: [] });
+    expect([await callOnce(target, "GET", "a"), await callOnce(target, "GET", "b")].map(String)).toEqual(await counting);
+  });
+});
