@@ -79,7 +79,13 @@ async function primaryPid(target: Target): Promise<number[]> {
 async function copyWithKills(target: Target): Promise<Row[]> {
   const starting = migrate("start");
   const [first] = await Promise.all([reach(target, ({ keys }) => keys >= options.keys / 3), starting]);
-  const rows = [kill("the follower", podProcesses(cluster, (args) => args.includes("agent")), first)];
+  const rows = [
+    kill(
+      "the follower",
+      podProcesses(cluster, (args) => args.includes("agent")),
+      first,
+    ),
+  ];
   // Its last batches arrive meanwhile, so further keys come from its successor.
   const { keys: left } = await sleep(500).then(() => readMigrationStatus(target));
   const second = await reach(target, ({ keys }) => keys > Math.max(left, (2 * options.keys) / 3));
@@ -89,7 +95,12 @@ async function copyWithKills(target: Target): Promise<Row[]> {
 }
 
 async function memoryRow(name: string, workload: string, { anonymous, resident }: Peak): Promise<Row> {
-  const limit = await kubectl("get", workload, "-o", "jsonpath={.spec.template.spec.containers[0].resources.limits.memory}");
+  const limit = await kubectl(
+    "get",
+    workload,
+    "-o",
+    "jsonpath={.spec.template.spec.containers[0].resources.limits.memory}",
+  );
   const limitBytes = Number.parseInt(limit, 10) * 2 ** (limit.endsWith("Gi") ? 30 : 20);
   expectBelow(`The memory of ${name}`, anonymous, limitBytes);
   return [name, mib(anonymous), mib(resident), mib(limitBytes)];
@@ -137,16 +148,25 @@ await benchmark(async () => {
   return [
     `Nothing was lost or doubled: ${fixed(options.keys)} keys of all types with ${fixed(changes.done)} changes, ` +
       `${fixed(counter.done)} increments, and ${fixed(producer.done)} jobs of BullMQ. Its worker was stopped for the cutover.`,
-    table(["step", "seconds", "keys a second"], steps.map(([name, { seconds }]) => [name, fixed(seconds, 1), fixed(options.keys / seconds)])),
+    table(
+      ["step", "seconds", "keys a second"],
+      steps.map(([name, { seconds }]) => [name, fixed(seconds, 1), fixed(options.keys / seconds)]),
+    ),
     table(["fault", "when"], copied.result),
-    table(["pause", "ms"], [
-      ["as the cutover reports it", fixed(pauseMs)],
-      ["the counter's slowest INCR", fixed(counter.slowestMs)],
-      ["the slowest addition of a job", fixed(producer.slowestMs)],
-    ]),
-    table(["peak memory", `anonymous, every ${SAMPLE_MS} ms`, "with mapped files", "limit"], [
-      await memoryRow("a member", "statefulset/kvstore", members),
-      await memoryRow("the migration's pod", AGENT, agent),
-    ]),
+    table(
+      ["pause", "ms"],
+      [
+        ["as the cutover reports it", fixed(pauseMs)],
+        ["the counter's slowest INCR", fixed(counter.slowestMs)],
+        ["the slowest addition of a job", fixed(producer.slowestMs)],
+      ],
+    ),
+    table(
+      ["peak memory", `anonymous, every ${SAMPLE_MS} ms`, "with mapped files", "limit"],
+      [
+        await memoryRow("a member", "statefulset/kvstore", members),
+        await memoryRow("the migration's pod", AGENT, agent),
+      ],
+    ),
   ];
 });

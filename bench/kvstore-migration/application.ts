@@ -63,9 +63,13 @@ export function startApplication(source: Connection, rates: Rates) {
 
   const [connections, queues] = [[source], [queueOn(source)]];
   const [withConnection, withQueue] = [switching(connections), switching(queues)];
-  const counter = repeat(rates.increments, async (n) => strictEqual(await withConnection((side) => side.incr("counter")), n));
+  const counter = repeat(rates.increments, async (n) =>
+    strictEqual(await withConnection((side) => side.incr("counter")), n),
+  );
   // The jobs have no ids of their own, by which BullMQ would hide a doubled one.
-  const producer = repeat(rates.jobs, (n) => withQueue((queue) => queue.add(`${n}`, {}, { delay: n % 10 === 0 ? 2000 : 0 })));
+  const producer = repeat(rates.jobs, (n) =>
+    withQueue((queue) => queue.add(`${n}`, {}, { delay: n % 10 === 0 ? 2000 : 0 })),
+  );
   let worker = workerOn(source);
 
   return {
@@ -90,7 +94,10 @@ export function startApplication(source: Connection, rates: Rates) {
       await worker.close();
       deepStrictEqual(runs, new Map(Array.from({ length: producer.done }, (_, i) => [`${i + 1}`, 1])));
       deepStrictEqual(await newQueue.getJobCounts("completed"), { completed: producer.done });
-      for (const [key, { done }] of [["counter", counter], ["{mail}:jobs:id", producer]] as const) {
+      for (const [key, { done }] of [
+        ["counter", counter],
+        ["{mail}:jobs:id", producer],
+      ] as const) {
         strictEqual(Number(await store.get(key)), done);
         strictEqual(Number(await source.get(key)) < done, true, `${key} did not go on in the store.`);
       }

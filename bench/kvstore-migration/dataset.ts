@@ -56,7 +56,10 @@ const KINDS: readonly Kind[] = [
     ],
     change: (key) => ["hincrby", key, "changes", 1],
     // In capitals, ioredis leaves the reply a list.
-    read: (key) => [["HGETALL", key], ["hpexpiretime", key, "FIELDS", 2, 0, 1]],
+    read: (key) => [
+      ["HGETALL", key],
+      ["hpexpiretime", key, "FIELDS", 2, 0, 1],
+    ],
     unorderedBy: 2,
   },
   {
@@ -65,8 +68,12 @@ const KINDS: readonly Kind[] = [
       ["xgroup", "CREATE", key, "group", 0],
       ["xreadgroup", "GROUP", "group", "reader", "COUNT", 2, "STREAMS", key, ">"],
     ],
-    change: (key, n) => n % 2 === 0 ? ["xadd", key, "*", "n", n] : ["xreadgroup", "GROUP", "group", "other", "STREAMS", key, ">"],
-    read: (key) => [["xrange", key, "-", "+"], ["xpending", key, "group"]],
+    change: (key, n) =>
+      n % 2 === 0 ? ["xadd", key, "*", "n", n] : ["xreadgroup", "GROUP", "group", "other", "STREAMS", key, ">"],
+    read: (key) => [
+      ["xrange", key, "-", "+"],
+      ["xpending", key, "group"],
+    ],
   },
 ];
 
@@ -98,7 +105,10 @@ async function readAll(redis: Redis, keys: readonly string[]): Promise<unknown[]
     const { read, unorderedBy } = kindOf(Number(key.slice(PREFIX.length)));
     return { key, unorderedBy, commands: [...read(key), ["pexpiretime", key] as const] };
   });
-  const replies = await callAll(redis, plans.flatMap(({ commands }) => commands));
+  const replies = await callAll(
+    redis,
+    plans.flatMap(({ commands }) => commands),
+  );
   return plans.map(({ key, unorderedBy, commands }) => {
     const [first, ...rest] = replies.splice(0, commands.length);
     return [key, unorderedBy ? sorted(first as string[], unorderedBy) : first, rest];

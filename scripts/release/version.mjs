@@ -16,6 +16,7 @@ const PLACES = [
     files: [
       "systems/*/k8s/*",
       "systems/*/backup-agent.yaml",
+      "systems/*/migration-agent.yaml",
       "systems/*/justfile",
       "systems/*/README.md",
       "docs/guides",

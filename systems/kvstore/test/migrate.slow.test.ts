@@ -28,7 +28,10 @@ const VALKEY = programIn("VALKEY_9", "valkey-server 9");
 const PATIENT = { maxPauseMs: 30_000, waitMs: 30_000 };
 
 async function startSource(flags = "") {
-  const server = await startRedisAt(VALKEY as string, ...wordsOf(`--repl-diskless-sync-delay 0 --shutdown-timeout 0 ${flags}`));
+  const server = await startRedisAt(
+    VALKEY as string,
+    ...wordsOf(`--repl-diskless-sync-delay 0 --shutdown-timeout 0 ${flags}`),
+  );
   const run = async (...lines: string[]) => (await send(server.port, ...lines.map(wordsOf))).join("\n");
   const says = (line: string, text: string) => until(async () => (await run(line)).includes(text), text);
   const url = `redis://127.0.0.1:${server.port}`;
@@ -69,7 +72,12 @@ it("reads the source from a Secret's files, unless a flag or variable names it",
   for (const [name, text] of Object.entries({ url: "rediss://mover@old\n", password: "p@ss \n", "ca.crt": "CA" }))
     writeFileSync(join(dir, name), text);
   const env = { KVSTORE_SOURCE_DIR: dir };
-  expect(findSource({}, env)).toEqual({ host: "old", port: 6379, tls: { ca: "CA" }, login: [["AUTH", "mover", "p@ss "]] });
+  expect(findSource({}, env)).toEqual({
+    host: "old",
+    port: 6379,
+    tls: { ca: "CA" },
+    login: [["AUTH", "mover", "p@ss "]],
+  });
   expect(findSource({ from: "redis://new" }, { ...env, KVSTORE_SOURCE_PASSWORD: "x" })?.login).toEqual([["AUTH", "x"]]);
   expect(() => findSource({ from: "redis://old/3" }, {})).toThrow("moves all databases");
 });
@@ -84,15 +92,20 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     const lines: string[] = [];
     for (const stream of [process.stdout, process.stderr])
       vi.spyOn(stream, "write").mockImplementation((text) => lines.push(String(text)) > 0);
-    const migrate = (...args: string[]) => runProgram(["migrate", ...args, "--from", redis.url, "--port", `${solo.target.port}`]);
+    const migrate = (...args: string[]) =>
+      runProgram(["migrate", ...args, "--from", redis.url, "--port", `${solo.target.port}`]);
     const flags = ["--dir", tempDir(), "--replace", tempDir()];
     await expect(migrate("follow")).rejects.toThrow("not empty (keys: 1)");
     const following = migrate("follow", ...flags);
     await reachFollowing(solo.target);
     await migrate("status", "--json");
     expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ keys: 1, lagMs: expect.any(Number), isFenced: false });
-    expect([await migrate("compare"), await migrate("cutover", "--max-pause", "30000"), await following]).toEqual([0, 0, 0]);
-    expect(lines.join("")).toMatch(/keys are saved in .*0 differences.*The store serves 1 key\. Writes paused for \d+ ms/s);
+    expect([await migrate("compare"), await migrate("cutover", "--max-pause", "30000"), await following]).toEqual([
+      0, 0, 0,
+    ]);
+    expect(lines.join("")).toMatch(
+      /keys are saved in .*0 differences.*The store serves 1 key\. Writes paused for \d+ ms/s,
+    );
     await expect(migrate("follow", ...flags)).rejects.toThrow("The cutover is done");
     expect(await send(solo.server.port, ["get", "a"], ["exists", "old"])).toEqual(["$1 1", ":0"]);
   });
@@ -113,7 +126,13 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
   it("is compared under writes, and each planted difference is found", async () => {
     await using redis = await startSource();
     await send(redis.port, ...SETUP_COMMANDS);
-    await redis.run("setrange wide 1500000 x", "pfadd sketch a", "hexpire hash 9000 fields 1 f", "select 2", "set far 1");
+    await redis.run(
+      "setrange wide 1500000 x",
+      "pfadd sketch a",
+      "hexpire hash 9000 fields 1 f",
+      "select 2",
+      "set far 1",
+    );
     await using following = await follow(redis, solo.target);
     await redis.run("pfadd sketch b", "pfcount sketch", "incr hot");
     await reachFollowing(solo.target);
@@ -123,7 +142,11 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
       if (/^CLIENT (UN)?PAUSE/.test(line)) isPaused = !line.includes("UN");
       if (line === "INFO replication" && !isPaused) await redis.run("incr hot");
     });
-    expect(await compare(sidesOf(redis))).toMatchObject({ keys: { source: 19, store: 19 }, differences: [], uncomparedKeys: 0 });
+    expect(await compare(sidesOf(redis))).toMatchObject({
+      keys: { source: 19, store: 19 },
+      differences: [],
+      uncomparedKeys: 0,
+    });
 
     const planted = [
       ...["del text", "set extra 1", "set set 1", "persist later", "setrange wide 1400000 y", "pfadd sketch c"],
@@ -138,24 +161,32 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     const names = differences.map((line) => /(?:key "|library )([\w-]+)/.exec(line)?.[1]);
     expect(names.sort()).toEqual([...planted.map(([, key]) => key), "lib", "stray"].sort());
     expect(pausesMs).toHaveLength(1);
-    expect((await compare({ ...sidesOf(redis), maxPauseMs: 0 })).uncompared).toEqual(['the key "hot" keeps changing or expiring']);
+    expect((await compare({ ...sidesOf(redis), maxPauseMs: 0 })).uncompared).toEqual([
+      'the key "hot" keeps changing or expiring',
+    ]);
 
     const status = await shard.status();
     expect(statusOf([{ ...status, nowMs: status.nowMs + 6000 }]).phase).toBe("stopped");
   });
 
-  it.each(["+@all", "-client|pause"])("takes over each acknowledged write, and fences the replica too (%s)", async (rule) => {
-    await using redis = await startSource("--min-replicas-max-lag 0");
-    await using replica = await startSource(`--replicaof 127.0.0.1 ${redis.port}`);
-    await redis.run(`acl setuser default ${rule}`, "set a 1", "wait 1 0");
-    await using _ = await follow(redis, solo.target);
-    const counting = countUp(redis, "counter");
-    await redis.says("exists counter", ":1");
-    const { warnings, unfenceCommand = "" } = await cutover(sidesOf(redis));
-    expect([String(await callOnce(solo.target, "GET", "counter")), warnings]).toEqual([await counting, []]);
-    for (const node of [redis, replica]) expect(await node.run("replicaof no one", "set a 2")).toContain("NOREPLICAS");
-    expect(await redis.run(unfenceCommand, "set a 2", "config get min-replicas-max-lag")).toMatch(/^\+OK\n\+OK\n.* 0$/);
-  });
+  it.each(["+@all", "-client|pause"])(
+    "takes over each acknowledged write, and fences the replica too (%s)",
+    async (rule) => {
+      await using redis = await startSource("--min-replicas-max-lag 0");
+      await using replica = await startSource(`--replicaof 127.0.0.1 ${redis.port}`);
+      await redis.run(`acl setuser default ${rule}`, "set a 1", "wait 1 0");
+      await using _ = await follow(redis, solo.target);
+      const counting = countUp(redis, "counter");
+      await redis.says("exists counter", ":1");
+      const { warnings, unfenceCommand = "" } = await cutover(sidesOf(redis));
+      expect([String(await callOnce(solo.target, "GET", "counter")), warnings]).toEqual([await counting, []]);
+      for (const node of [redis, replica])
+        expect(await node.run("replicaof no one", "set a 2")).toContain("NOREPLICAS");
+      expect(await redis.run(unfenceCommand, "set a 2", "config get min-replicas-max-lag")).toMatch(
+        /^\+OK\n\+OK\n.* 0$/,
+      );
+    },
+  );
 
   it("lifts the fence if the last write does not arrive", async () => {
     await using redis = await startSource();
@@ -168,7 +199,9 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
       isFenced = true;
     });
     while (!isFenced)
-      await expect(cutover({ ...sidesOf(redis), maxPauseMs: 300 })).rejects.toThrow(/within 300 ms.*the source takes writes/s);
+      await expect(cutover({ ...sidesOf(redis), maxPauseMs: 300 })).rejects.toThrow(
+        /within 300 ms.*the source takes writes/s,
+      );
     expect(await redis.run("set a 1")).toBe("+OK");
     await expect(callOnce(solo.target, "GET", "a")).rejects.toThrow("LOADING");
   });
@@ -249,6 +282,8 @@ describe.skipIf(!VALKEY)("two shards", () => {
     await expect(abortMigration(target, low.source)).rejects.toThrow("has not reached all shards");
     expect([await low.run("incr b"), await high.run("incr a")].join()).toMatch(/NOREPLICAS.*NOREPLICAS/);
     expect(await cutover(options)).toMatchObject({ keys: 3, warnings: [] });
-    expect([await callOnce(target, "GET", "a"), await callOnce(target, "GET", "b")].map(String)).toEqual(await counting);
+    expect([await callOnce(target, "GET", "a"), await callOnce(target, "GET", "b")].map(String)).toEqual(
+      await counting,
+    );
   });
 });

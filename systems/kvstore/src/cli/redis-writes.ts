@@ -1,11 +1,7 @@
-/**
- * Notices writes that a Redis takes while it is copied, by its counts of commands. Its replication offset would not do:
- * pings and expiries raise that too.
- */
-import { formatReply } from "../client/client.ts";
+/** Notices writes that a Redis takes while it is copied, by its counts of commands. */
 import type { TlsTarget } from "../client/tls-target.ts";
 import { openRedis, type RedisAddress } from "../redis/connection.ts";
-import { itemsOf } from "../reply.ts";
+import { countWrites } from "../redis/queries.ts";
 import { findPrimaries } from "./fetch-dumps.ts";
 
 export interface WritesVerdict {
@@ -19,7 +15,7 @@ const UNKNOWN =
 /** Call this before the copy begins, and the returned function after it is loaded. */
 export async function watchWrites(url: string, tls: TlsTarget | undefined): Promise<() => Promise<WritesVerdict>> {
   const primaries = await findPrimaries(url, tls);
-  const countAll = () => Promise.all(primaries.map((redis) => countWrites(redis).catch(() => Number.NaN)));
+  const countAll = () => Promise.all(primaries.map((redis) => countWritesAt(redis).catch(() => Number.NaN)));
   const before = await countAll();
   return async () => {
     const added = (await countAll()).map((count, i) => count - (before[i] as number));
@@ -31,22 +27,13 @@ export async function watchWrites(url: string, tls: TlsTarget | undefined): Prom
       };
     const text =
       `The source took ${writes} writes meanwhile, which the copy may lack. ` +
-      "Stop its writers, and run this again with --replace. --force accepts such a copy.";
+      "To follow its writes, use `kvstore migrate`. Or stop its writers, and run this again with --replace. " +
+      "--force accepts such a copy.";
     return { hasWrites: true, text };
   };
 }
 
-/** Includes the writes of scripts and transactions. NaN, or a rejection, if the server does not tell. */
-async function countWrites(redis: RedisAddress): Promise<number> {
+async function countWritesAt(redis: RedisAddress): Promise<number> {
   await using client = await openRedis(redis);
-  const info = formatReply(await client.call("INFO", "commandstats"));
-  const stats = [...info.matchAll(/^cmdstat_(.+?):calls=(\d+)/gm)];
-  if (stats.length === 0) return Number.NaN;
-  const commands = await client.call("COMMAND", "INFO", ...stats.map(([, name]) => name as string));
-  const isWrite = itemsOf(commands).map((command) =>
-    itemsOf(itemsOf(command)[2] ?? null)
-      .map(formatReply)
-      .includes("write"),
-  );
-  return stats.reduce((sum, [, , calls], i) => sum + (isWrite[i] ? Number(calls) : 0), 0);
+  return await countWrites(client);
 }

@@ -42,9 +42,9 @@ export async function unfence(client: Client): Promise<void> {
 
 /** For each primary, whether it is fenced. Undefined if CONFIG is forbidden. */
 export const findFenced = ({ primaries }: SourceSide): Promise<readonly boolean[] | undefined> =>
-  Promise.all(primaries.map(async ({ client }) => isFence((await readConfig(client, MIN_REPLICAS))[MIN_REPLICAS]))).catch(
-    unlessRefused,
-  );
+  Promise.all(
+    primaries.map(async ({ client }) => isFence((await readConfig(client, MIN_REPLICAS))[MIN_REPLICAS])),
+  ).catch(unlessRefused);
 
 /** Runs `work` on the replicas, which a failover could promote. Resolves with a line for each on which that failed. */
 export async function onReplicas(source: SourceSide, work: (client: Client) => Promise<unknown>): Promise<string[]> {

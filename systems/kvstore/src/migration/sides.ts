@@ -85,7 +85,7 @@ export async function catchUp(
   source: SourceSide,
   store: StoreSide,
   timeoutMs: number,
-  signal = new AbortController().signal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<string | undefined> {
   const ended = withTimeout(signal, Math.max(1, Math.ceil(timeoutMs)));
   const timedOut = new Promise<undefined>((resolve) => addAbortListener(ended, () => resolve(undefined)));

@@ -95,7 +95,10 @@ async function measure(seed: RedisAddress, store: StoreSide, { phase }: Migratio
   for (const { stream, replid, offset } of ends) {
     const positions = statuses.map(({ record }) => positionOf(record, stream));
     if (positions.some((position) => position?.replid !== replid))
-      return { isFenced, problem: "The store follows another history: the source has just changed, or is another one." };
+      return {
+        isFenced,
+        problem: "The store follows another history: the source has just changed, or is another one.",
+      };
     lagBytes += Math.max(0, ...positions.map((position) => offset - (position?.offset ?? 0)));
   }
   const start = performance.now();

@@ -36,7 +36,11 @@ export async function readUsedCommands(client: Client): Promise<readonly UsedCom
   if (used.length === 0) return [];
   const described = itemsOf(await client.call("COMMAND", "INFO", ...used.map(({ name }) => name)));
   const flags = described.map((command) => itemsOf(itemsOf(command)[2] ?? null).map(formatReply));
-  return used.map(({ name, calls }, i) => ({ name: name.toLowerCase(), calls, isWrite: !!flags[i]?.includes("write") }));
+  return used.map(({ name, calls }, i) => ({
+    name: name.toLowerCase(),
+    calls,
+    isWrite: !!flags[i]?.includes("write"),
+  }));
 }
 
 /** NaN if the server keeps no counts. Its replication offset would not do: pings and expiries raise that too. */

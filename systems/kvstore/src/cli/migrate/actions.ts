@@ -13,7 +13,16 @@ import { type Addresses, openStoreSide } from "../../migration/sides.ts";
 import { type MigrationStatus, readMigrationStatus, statusOf } from "../../migration/status.ts";
 import { addressOf } from "../../redis/connection.ts";
 import { saveSafetyCopy } from "../replace.ts";
-import { checkLines, comparisonLines, cutoverLines, findingLine, isError, needsAttention, statusLines, warningLine } from "./reports.ts";
+import {
+  checkLines,
+  comparisonLines,
+  cutoverLines,
+  findingLine,
+  isError,
+  needsAttention,
+  statusLines,
+  warningLine,
+} from "./reports.ts";
 import { findSource, requireSource, type SourceFlags } from "./source.ts";
 
 /** Each subcommand has only its own. */
@@ -62,7 +71,8 @@ export const ACTIONS = {
   async start(call) {
     const { phase } = await begin(call);
     const isRunning = ["receiving", "copying", "following", "retrying"].includes(phase);
-    const isFollowed = isRunning || (await requestFollower(call.target(), { skipsUnsupported: !!call.flags.skipUnsupported }));
+    const isFollowed =
+      isRunning || (await requestFollower(call.target(), { skipsUnsupported: !!call.flags.skipUnsupported }));
     const line = isFollowed
       ? "The migration is running. See: kvstore migrate status"
       : "The store waits, but no agent has answered. See the agent's log, or run `kvstore migrate follow` or `abort`.";
@@ -95,12 +105,21 @@ export const ACTIONS = {
   },
   async cutover(call) {
     const { maxPause: maxPauseMs, wait, writersStopped: areWritersStopped } = call.flags;
-    const result = await cutover({ ...addressesOf(call), maxPauseMs, waitMs: wait * 1000, areWritersStopped, signal: stopSignal() });
+    const result = await cutover({
+      ...addressesOf(call),
+      maxPauseMs,
+      waitMs: wait * 1000,
+      areWritersStopped,
+      signal: stopSignal(),
+    });
     return { json: result, lines: cutoverLines(result) };
   },
   async abort({ flags, target }) {
     const warnings = await abortMigration(target(), findSource(flags));
-    return { json: { warnings }, lines: ["The copy is dropped, and the store serves clients.", ...warnings.map(warningLine)] };
+    return {
+      json: { warnings },
+      lines: ["The copy is dropped, and the store serves clients.", ...warnings.map(warningLine)],
+    };
   },
 } satisfies Record<string, (call: Invocation) => Promise<Output>>;
 
@@ -135,7 +154,11 @@ async function begin(call: Invocation): Promise<MigrationStatus> {
   return status;
 }
 
-async function followSource(call: Invocation, skipsUnsupported: boolean | undefined, signal: AbortSignal): Promise<Output> {
+async function followSource(
+  call: Invocation,
+  skipsUnsupported: boolean | undefined,
+  signal: AbortSignal,
+): Promise<Output> {
   const { dir, maxSpool, json } = call.flags;
   const report = progressReporter();
   const outcome = await follow({

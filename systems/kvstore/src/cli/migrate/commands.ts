@@ -36,15 +36,27 @@ export function addMigrate(program: Command, target: () => Target): void {
         await runAction(name, { flags: command.optsWithGlobals<MigrateFlags>(), target });
       });
 
-  add("check", "name what won't work, and change nothing").option("--quick", "don't check the keys, for which the source makes a dump");
+  add("check", "name what won't work, and change nothing").option(
+    "--quick",
+    "don't check the keys, for which the source makes a dump",
+  );
   withSpool(withBeginning(add("follow", "begin or resume a migration, and follow the source until the cutover")));
   withBeginning(add("start", "begin or resume a migration, and let the agent follow the source"));
   withSpool(add("agent", "keep running, and follow the source whenever start asks for it; used by a pod"));
   add("status", "show the phase and the lag; exits with 1 if the migration needs attention");
   add("compare", "compare all keys and functions; exits with 1 unless all were found equal").option(
-    "--max-pause <ms>", "how long the source's writers may wait while keys that keep changing are compared; 0 for never", parseWhole, 500);
+    "--max-pause <ms>",
+    "how long the source's writers may wait while keys that keep changing are compared; 0 for never",
+    parseWhole,
+    500,
+  );
   add("cutover", "make the source refuse writes, and let the store serve once it has them all")
-    .option("--max-pause <ms>", "give up if writers have waited this long for the store to catch up", parsePositive, 1500)
+    .option(
+      "--max-pause <ms>",
+      "give up if writers have waited this long for the store to catch up",
+      parsePositive,
+      1500,
+    )
     .option("--wait <seconds>", "how long to wait for a small lag first", parseWhole, 60)
     .option("--writers-stopped", "for a source that forbids CONFIG: only check that it runs no writes");
   add("abort", "drop the copy, and lift the fence of an interrupted cutover");

@@ -35,7 +35,10 @@ export function statusLines(status: MigrationStatus): string[] {
     problem,
   };
   const lines = Object.entries(rows).flatMap(([name, text]) => (text ? [`${name.padEnd(10)}${text}`] : []));
-  return [...lines, isLeftFenced(status) ? "Unless a cutover is running, run it again: neither side takes writes." : message];
+  return [
+    ...lines,
+    isLeftFenced(status) ? "Unless a cutover is running, run it again: neither side takes writes." : message,
+  ];
 }
 
 const isLeftFenced = ({ phase, isFenced }: MigrationStatus): boolean => !!isFenced && !/^(finish|abort)/.test(phase);
@@ -49,7 +52,10 @@ function lagText({ lagBytes, lagMs, problem }: MigrationStatus): string {
 }
 
 export function comparisonLines({ keys, differences, uncompared, uncomparedKeys, pausesMs }: Comparison): string[] {
-  const found = differences.length >= MAX_LISTED ? `stopped at ${MAX_LISTED} differences` : counted(differences.length, "difference");
+  const found =
+    differences.length >= MAX_LISTED
+      ? `stopped at ${MAX_LISTED} differences`
+      : counted(differences.length, "difference");
   return [
     ...differences.map((line) => `differs: ${line}`),
     ...uncompared.map((line) => `not compared: ${line}`),
@@ -62,5 +68,9 @@ export function comparisonLines({ keys, differences, uncompared, uncomparedKeys,
 export function cutoverLines({ keys, pauseMs, unfenceCommand, warnings }: CutoverResult): string[] {
   const pause = pauseMs === undefined ? "An earlier run had cut over." : `Writes paused for ${pauseMs} ms.`;
   const wayBack = `The source refuses writes. To go back without the store's new writes, run on each of its nodes: ${unfenceCommand}`;
-  return [`The store serves ${counted(keys, "key")}. ${pause}`, ...(unfenceCommand ? [wayBack] : []), ...warnings.map(warningLine)];
+  return [
+    `The store serves ${counted(keys, "key")}. ${pause}`,
+    ...(unfenceCommand ? [wayBack] : []),
+    ...warnings.map(warningLine),
+  ];
 }

@@ -53,7 +53,11 @@ async function* elementsAt(primaries: readonly SourcePrimary[]): AsyncGenerator<
   }
 }
 
-async function checkKeys(primaries: readonly SourcePrimary[], maxWordBytes: number, onProgress: CheckOptions["onProgress"]) {
+async function checkKeys(
+  primaries: readonly SourcePrimary[],
+  maxWordBytes: number,
+  onProgress: CheckOptions["onProgress"],
+) {
   // A rule reports databases, once for all their keys.
   const limits = { maxWordBytes, databases: Number.POSITIVE_INFINITY };
   const findings: Finding[] = [];
@@ -72,7 +76,8 @@ async function checkKeys(primaries: readonly SourcePrimary[], maxWordBytes: numb
     onProgress?.(counts.keys);
   }
   for (const level of ["error", "warning"] as const)
-    if (counts[level] > MAX_LISTED) findings.push({ level, topic: "data", message: `And ${counts[level] - MAX_LISTED} more.` });
+    if (counts[level] > MAX_LISTED)
+      findings.push({ level, topic: "data", message: `And ${counts[level] - MAX_LISTED} more.` });
   return findings;
 }
 

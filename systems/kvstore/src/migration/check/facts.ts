@@ -1,7 +1,14 @@
 /** Asks both sides what the check needs to know. It changes nothing. Undefined stands for a forbidden command. */
 import { type Client, formatReply } from "../../client/client.ts";
 import { readInfo } from "../../redis/connection.ts";
-import { fieldsIn, pairsIn, readConfig, readUsedCommands, type UsedCommand, unlessRefused } from "../../redis/queries.ts";
+import {
+  fieldsIn,
+  pairsIn,
+  readConfig,
+  readUsedCommands,
+  type UsedCommand,
+  unlessRefused,
+} from "../../redis/queries.ts";
 import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
 import { MIN_REPLICAS } from "../fence.ts";
 import type { ImportClient } from "../import-client.ts";

@@ -23,11 +23,15 @@ const MIN_BUFFER_BYTES = 64 * 1024 * 1024;
 const OPERATIONAL =
   /^(p?sync|replconf|replicaof|slaveof|(bg)?save|bgrewriteaof|shutdown|debug|migrate|restore-asking|lolwut|(cluster|module|memory|latency|config|commandlog)\|.*)$/;
 /** Writes whose result depends on another key. The follower can't split them between shards. */
-const BETWEEN_KEYS = /^(rename(nx)?|copy|b?lmove|b?rpoplpush|([sz]\w+|geosearch)store|bitop|pfmerge|sort|georadius(bymember)?)$/;
+const BETWEEN_KEYS =
+  /^(rename(nx)?|copy|b?lmove|b?rpoplpush|([sz]\w+|geosearch)store|bitop|pfmerge|sort|georadius(bymember)?)$/;
 const RESET_ADVICE = "If that is past, run CONFIG RESETSTAT on the source.";
 
 const namesOf = (commands: readonly UsedCommand[]): string =>
-  commands.map(({ name }) => name.toUpperCase().replace("|", " ")).sort().join(", ");
+  commands
+    .map(({ name }) => name.toUpperCase().replace("|", " "))
+    .sort()
+    .join(", ");
 
 const total = (values: readonly unknown[]): number => values.reduce((sum: number, each) => sum + Number(each), 0);
 
@@ -39,47 +43,63 @@ const RULES: Readonly<Record<string, Rule>> = {
   *replication({ forbidden, info, config }, { isResharding }) {
     const refusal = forbidden.PSYNC ?? forbidden.REPLCONF;
     if (refusal)
-      yield error(`The source forbids replication (${refusal}). Allow PSYNC and REPLCONF, or load a dump with kvstore restore.`);
+      yield error(
+        `The source forbids replication (${refusal}). Allow PSYNC and REPLCONF, or load a dump with kvstore restore.`,
+      );
     if (isResharding) yield error("The source is moving slots. Let that end first.");
     const backlog = Number(info.repl_backlog_size);
     if (backlog < MIN_BUFFER_BYTES)
-      yield warning(`A break that misses ${humanBytes(backlog)} of writes means a new copy. Raise repl-backlog-size to 64mb or more.`);
+      yield warning(
+        `A break that misses ${humanBytes(backlog)} of writes means a new copy. Raise repl-backlog-size to 64mb or more.`,
+      );
     const limits = /(?:slave|replica) (\d+) (\d+)/.exec(config?.["client-output-buffer-limit"] ?? "")?.slice(1) ?? [];
     if (limits.map(Number).some((bytes) => bytes > 0 && bytes < MIN_BUFFER_BYTES))
-      yield warning("The client-output-buffer-limit of replicas is below 64mb. Writes during the dump must fit into it.");
+      yield warning(
+        "The client-output-buffer-limit of replicas is below 64mb. Writes during the dump must fit into it.",
+      );
   },
   *commands({ commands }, { shards }) {
     if (!commands) yield warning("Not checked: the source forbids INFO commandstats or COMMAND INFO.");
     const missing = (commands ?? []).filter(({ name }) => !OPERATIONAL.test(name) && !shards[0]?.commands.has(name));
     const [writes, others] = [missing.filter(({ isWrite }) => isWrite), missing.filter(({ isWrite }) => !isWrite)];
-    if (writes.length > 0) yield error(`kvstore lacks writes that the source has run: ${namesOf(writes)}. ${RESET_ADVICE}`);
+    if (writes.length > 0)
+      yield error(`kvstore lacks writes that the source has run: ${namesOf(writes)}. ${RESET_ADVICE}`);
     if (others.length > 0) yield warning(`kvstore lacks commands that the source has run: ${namesOf(others)}.`);
   },
   *modules({ modules }) {
     if (!modules) yield warning("Not checked: the source forbids MODULE LIST.");
     // Valkey lists its scripting engine.
-    const names = modules?.filter((name) => name !== "lua").sort().join(", ");
+    const names = modules
+      ?.filter((name) => name !== "lua")
+      .sort()
+      .join(", ");
     if (names) yield warning(`The source has loaded ${names}. A module's key or write stops the migration.`);
   },
   *databases({ info, commands = [] }, { isSharded }) {
     const limit = isSharded ? "A store with shards has only database 0" : `The last database is ${DATABASES - 1}`;
     for (const { database } of keyspaceIn(info))
-      if (database >= (isSharded ? 1 : DATABASES)) yield error(`${limit}, and the source has keys in database ${database}.`);
+      if (database >= (isSharded ? 1 : DATABASES))
+        yield error(`${limit}, and the source has keys in database ${database}.`);
     const used = namesOf(commands.filter(({ name }) => name === "move" || name === "swapdb"));
     if (isSharded && used) yield error(`${limit}, and the source has run ${used}. ${RESET_ADVICE}`);
   },
   *shards({ commands = [] }, { isCluster, isSharded, shards }) {
-    if (isCluster && !isSharded) yield warning("The store has no shards, so cluster clients can't use it. SHARDS=1 is enough.");
+    if (isCluster && !isSharded)
+      yield warning("The store has no shards, so cluster clients can't use it. SHARDS=1 is enough.");
     if (isCluster || !isSharded) return;
-    yield warning("Applications need a cluster client, and one hash tag for the keys of a command, transaction or script.");
+    yield warning(
+      "Applications need a cluster client, and one hash tag for the keys of a command, transaction or script.",
+    );
     const used = namesOf(commands.filter(({ name }) => BETWEEN_KEYS.test(name)));
-    if (used && shards.length > 1) yield warning(`The source has run ${used}. With keys on two shards, that stops the migration.`);
+    if (used && shards.length > 1)
+      yield warning(`The source has run ${used}. With keys on two shards, that stops the migration.`);
   },
   *cutover({ forbidden, config }) {
     if (isFence(config?.[MIN_REPLICAS])) yield warning("A cutover has fenced the source, so it refuses writes.");
     if (!config || forbidden["CONFIG SET"])
       yield warning("The source forbids CONFIG, so it can't be fenced. The cutover will need --writers-stopped.");
-    if (forbidden["CLIENT PAUSE"]) yield warning("The source forbids CLIENT PAUSE, so keys that keep changing can't be compared.");
+    if (forbidden["CLIENT PAUSE"])
+      yield warning("The source forbids CLIENT PAUSE, so keys that keep changing can't be compared.");
     if (forbidden["CLIENT KILL"]) yield warning("The source forbids CLIENT KILL, so its clients will stay connected.");
   },
   *users({ users }, { shards }) {
@@ -91,7 +111,8 @@ const RULES: Readonly<Record<string, Rule>> = {
     if (!config) return yield warning("Not checked: the source forbids CONFIG GET.");
     for (const name of SHARED_SETTINGS)
       for (const ours of shards.map((shard) => shard.config[name]))
-        if (ours !== config[name]) yield warning(`${name} is "${config[name]}" on the source, and "${ours}" in the store.`);
+        if (ours !== config[name])
+          yield warning(`${name} is "${config[name]}" on the source, and "${ours}" in the store.`);
   },
   *scripts({ info }) {
     if (Number(info.number_of_cached_scripts) > 0)

@@ -7,7 +7,15 @@ import { readInfo } from "../../redis/connection.ts";
 import { fieldsIn, keyspaceIn } from "../../redis/queries.ts";
 import { itemsOf } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import { type Addresses, catchUp, openSourceSide, openStoreSide, type SourceSide, type StoreSide, tryOnAll } from "../sides.ts";
+import {
+  type Addresses,
+  catchUp,
+  openSourceSide,
+  openStoreSide,
+  type SourceSide,
+  type StoreSide,
+  tryOnAll,
+} from "../sides.ts";
 import { statusOf, wrongPhase } from "../status.ts";
 import { DatabaseComparison, type DatabaseSides, type Tally } from "./database.ts";
 import { callOn, type KeyNode } from "./keyspace.ts";
@@ -38,7 +46,13 @@ export async function compare(options: CompareOptions): Promise<Comparison> {
   const status = statusOf(await store.statuses());
   if (status.phase !== "following") throw wrongPhase(status);
   await using source = await openSourceSide(options.source);
-  const result: Comparison = { keys: { source: 0, store: 0 }, differences: [], uncompared: [], uncomparedKeys: 0, pausesMs: [] };
+  const result: Comparison = {
+    keys: { source: 0, store: 0 },
+    differences: [],
+    uncompared: [],
+    uncomparedKeys: 0,
+    pausesMs: [],
+  };
   // Otherwise the source's eviction would take every key for recently used. Redis 7.0 lacks it.
   await tryOnAll(source, "CLIENT", "NO-TOUCH", "ON");
   const shared = {

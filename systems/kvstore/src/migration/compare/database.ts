@@ -139,7 +139,10 @@ export class DatabaseComparison {
     const [theirs, ours] = await Promise.all([reading, between ? reading.then(between).then(readStore) : readStore()]);
     return keys
       .map((key, i) => ({ key, source: theirs[i] as Digest, store: ours[i] as Digest }))
-      .filter(({ source, store }) => source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store));
+      .filter(
+        ({ source, store }) =>
+          source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store),
+      );
   }
 
   #digests(side: "source" | "store", keys: readonly Buffer[], isLarge: boolean): Promise<readonly Digest[]> {

@@ -11,14 +11,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { addressOf } from "../../redis/connection.ts";
 import { unlessRefused } from "../../redis/queries.ts";
 import { ImportError } from "../import-client.ts";
-import {
-  type Addresses,
-  catchUp,
-  openSourceSide,
-  openStoreSide,
-  type SourceSide,
-  type StoreSide,
-} from "../sides.ts";
+import { type Addresses, catchUp, openSourceSide, openStoreSide, type SourceSide, type StoreSide } from "../sides.ts";
 import { readSource, type SourceTopology } from "../source.ts";
 import { statusOf, wrongPhase } from "../status.ts";
 import { fenceBarrier, stoppedWriters, type WriteBarrier } from "./barriers.ts";
