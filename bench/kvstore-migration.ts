@@ -7,11 +7,12 @@
  * `VALKEY=` names Valkey 9's server, if it is not on the PATH, and `BULLMQ=` a folder that has BullMQ and ioredis.
  */
 import { ok } from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { root } from "@coracle/testing";
-import { primaryTarget, readLayout } from "../systems/kvstore/dist/cli/shards/layout.js";
-import { callOnce, type Target } from "../systems/kvstore/dist/client/client.js";
+import { readLayout } from "../systems/kvstore/dist/cli/shards/layout.js";
+import type { Target } from "../systems/kvstore/dist/client/client.js";
 import { type MigrationStatus, readMigrationStatus } from "../systems/kvstore/dist/migration/status.js";
 import { defer } from "./harness/cleanup.ts";
 import { timed } from "./harness/measure.ts";
@@ -70,10 +71,9 @@ function kill(what: string, [pid]: readonly number[], { phase, keys }: Migration
 }
 
 async function primaryPid(target: Target): Promise<number[]> {
-  const shard = (await readLayout(target))?.shards[1];
-  ok(shard, "There is no second shard.");
-  const info = String(await callOnce(primaryTarget(target, shard), "INFO", "server"));
-  return podProcesses(cluster, () => true).filter((pid) => info.includes(`process_id:${pid}\r`));
+  const variable = `POD_NAME=${(await readLayout(target))?.shards[1]?.primary}`;
+  const members = podProcesses(cluster, (args) => args.includes("server"));
+  return members.filter((pid) => readFileSync(`/proc/${pid}/environ`, "utf8").split("\0").includes(variable));
 }
 
 async function copyWithKills(target: Target): Promise<Row[]> {

@@ -15,8 +15,8 @@ interface Kind {
 
 const BATCH = 1000;
 const DAY_MS = 86_400_000;
-/** The first key of each kind is large. */
-const [ITEMS, LARGE_ITEMS] = [5, 10_000];
+/** The first key of each kind has more: a hundredth as many as there are keys. */
+const ITEMS = 5;
 
 const STRING: Kind = {
   create: (key, items) => [["set", key, items.join()]],
@@ -88,7 +88,7 @@ async function callAll(redis: Redis, commands: readonly Command[]): Promise<unkn
 
 export async function fill(source: Redis, keys: number): Promise<void> {
   const create = (n: number) => {
-    const items = Array.from({ length: n < KINDS.length ? LARGE_ITEMS : ITEMS }, (_, i) => `item ${i} of ${n}`);
+    const items = Array.from({ length: n < KINDS.length ? ITEMS + keys / 100 : ITEMS }, (_, i) => `item ${i} of ${n}`);
     return kindOf(n).create(PREFIX + n, items);
   };
   for (let start = 0; start < keys; start += BATCH)

@@ -59,7 +59,7 @@ async function countUp({ source }: Source, key: string): Promise<string> {
 /** Runs `hook` before each command that any client sends with `call`. */
 function beforeCalls(hook: (line: string) => unknown): void {
   const { call } = Client.prototype;
-  vi.spyOn(Client.prototype, "call").mockImplementation(async function (this: Client, ...words) {
+  vi.spyOn(Client.prototype, "call").mockImplementation(async function (this: Client, ...words: (string | Uint8Array)[]) {
     await hook(words.join(" "));
     return call.apply(this, words);
   });
@@ -147,6 +147,9 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
       differences: [],
       uncomparedKeys: 0,
     });
+    expect((await compare({ ...sidesOf(redis), maxPauseMs: 0 })).uncompared).toEqual([
+      'the key "hot" keeps changing or expiring',
+    ]);
 
     const planted = [
       ...["del text", "set extra 1", "set set 1", "persist later", "setrange wide 1400000 y", "pfadd sketch c"],
@@ -161,9 +164,6 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     const names = differences.map((line) => /(?:key "|library )([\w-]+)/.exec(line)?.[1]);
     expect(names.sort()).toEqual([...planted.map(([, key]) => key), "lib", "stray"].sort());
     expect(pausesMs).toHaveLength(1);
-    expect((await compare({ ...sidesOf(redis), maxPauseMs: 0 })).uncompared).toEqual([
-      'the key "hot" keeps changing or expiring',
-    ]);
 
     const status = await shard.status();
     expect(statusOf([{ ...status, nowMs: status.nowMs + 6000 }]).phase).toBe("stopped");
@@ -174,7 +174,8 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     async (rule) => {
       await using redis = await startSource("--min-replicas-max-lag 0");
       await using replica = await startSource(`--replicaof 127.0.0.1 ${redis.port}`);
-      await redis.run(`acl setuser default ${rule}`, "set a 1", "wait 1 0");
+      await redis.run(`acl setuser default ${rule}`);
+      await replica.says("info replication", "master_link_status:up");
       await using _ = await follow(redis, solo.target);
       const counting = countUp(redis, "counter");
       await redis.says("exists counter", ":1");
@@ -244,7 +245,7 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     for (const skipsUnsupported of [false, true]) {
       await requestFollower({ ...solo.target, timeoutMs: 0 }, { skipsUnsupported });
       const polls = target.mock.calls.length;
-      await until(() => target.mock.calls.length > polls + 2);
+      await until(() => target.mock.calls.length > polls + 1);
     }
     stopping.abort();
     await agent;

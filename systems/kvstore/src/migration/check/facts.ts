@@ -1,5 +1,6 @@
 /** Asks both sides what the check needs to know. It changes nothing. Undefined stands for a forbidden command. */
 import { type Client, formatReply } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
 import { readInfo } from "../../redis/connection.ts";
 import {
   fieldsIn,
@@ -101,12 +102,15 @@ async function findForbidden(client: Client): Promise<SourceFacts["forbidden"]> 
 }
 
 async function readShardFacts(shard: ImportClient): Promise<ShardFacts> {
-  const [config, users, commands, info = ""] = await shard.read([
+  const replies = await shard.read([
     ["CONFIG", "GET", "maxmemory", ...SHARED_SETTINGS],
     ["ACL", "USERS"],
     ["COMMAND", "LIST"],
     ["INFO", "persistence"],
   ]);
+  const refusal = replies.find((reply) => reply instanceof ReplyError);
+  if (refusal) throw new KvStoreError("refused", `The store can't be checked: ${refusal.message}`);
+  const [config, users, commands, info = ""] = replies;
   return {
     config: Object.fromEntries(pairsIn(config).map(textsIn)),
     users: textsIn(users),
