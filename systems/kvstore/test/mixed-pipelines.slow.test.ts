@@ -48,6 +48,44 @@ it("serves a blocked client before the writer's next read", async () => {
   expect(await popped).toEqual(["*2 [$1 l, $1 x]"]);
 });
 
+it("serves a blocked client between two pipelined BLMOVEs", async () => {
+  const popped = run("blpop b 0");
+  await until(async () => (await run("info clients")).join().includes("blocked_clients:1"));
+  const replies = await run("rpush a x; blmove a b left left 0; blmove b c left left 0.01; rpush b y");
+  expect([replies[2], ...(await popped)]).toEqual(["*-1", "*2 [$1 b, $1 x]"]);
+});
+
+it("reads nothing while this member can't be sure that it is the primary", async () => {
+  vi.spyOn(solo.log, "canRead").mockReturnValue(false);
+  vi.spyOn(solo.log, "readBarrier").mockRejectedValue(new LeaseLogError("not-primary", "deposed"));
+  expect((await run("set a 1; get b; set a 2"))[1]).toMatch(/^-(MOVED|CLUSTERDOWN)/);
+});
+
+it("answers the reads between writes that get BUSY", async () => {
+  const script = run(`config set busy-reply-threshold 300; eval "while true do end" 0`);
+  await until(() => solo.server.stats.commands >= 2);
+  const replies = await run("set a 1; get a; set a 2; script kill; config set busy-reply-threshold 5000");
+  await script;
+  expect(replies.slice(0, 3).map((reply) => reply.split(" ")[0])).toEqual(["-BUSY", "$-1", "-BUSY"]);
+});
+
+const ITEMS = Array.from({ length: 600 }, (_, i) => `${i} old${i}`).join(" ");
+
+it.each([
+  [`rpush k ${ITEMS}`, "lrange k 0 3", "lset k 1 new#"],
+  [`hset k ${ITEMS}`, "hget k 1", "hset k 1 new#"],
+  [`zadd k ${ITEMS}`, "zrange k 0 3", "zadd k -# new#"],
+  ["xadd k 1 a old; xadd k 2 b mid; xadd k 3 c new", "xrange k - +", "xdel k #"],
+  ["setrange k 200000 x; setrange k 0 old; ping; setrange k 0 old", "getrange k 0 9", "setrange k 0 new#"],
+])("keeps a reply as it was read, when later writes change the row in place (%#)", async (fill, read, write) => {
+  const lines = ["set a 1", ...["1", "2"].flatMap((n) => [read, write.replaceAll("#", n)])];
+  const oneByOne: string[] = [];
+  await run(fill);
+  for (const line of lines) oneByOne.push(...(await run(line)));
+  await run(`del k; ${fill}`);
+  expect(await run(lines.join(";"))).toEqual(oneByOne);
+});
+
 it("answers a read that is too large for the dry run in its place", async () => {
   const replies = await run("setrange a 300000 x; get a; append a y; get a; del a");
   expect(replies.map((reply) => reply.slice(0, 7))).toEqual([":300001", "$300001", ":300002", "$300002", ":1"]);
@@ -67,18 +105,21 @@ it.each([true, false])("shows nothing of an entry in doubt, and never repeats it
   expect([...seenByOthers, ...(await run("get a"))]).toEqual(["$-1", isStored ? "$1 2" : "$-1"]);
 });
 
-it("checks a transaction again if its user has lost rights during the write before it", async () => {
+it.each([
+  ["multi; incr a; ping; exec", /^-EXECABORT/],
+  ["get a; strlen a", /^-NOPERM/],
+])("checks %s again if its user has lost rights during the write before it", async (lines, refusal) => {
   await run("acl setuser ann on nopass ~* +@all");
   const { propose } = solo.log;
   let written: Promise<string[]> | undefined;
   vi.spyOn(solo.log, "propose").mockImplementationOnce(async (...args) => {
     const { commands } = solo.server.stats;
-    written = run("auth ann x; set a 1; multi; incr a; ping; exec");
+    written = run(`auth ann x; set a 1; ${lines}`);
     await until(() => solo.server.stats.commands >= commands + 2);
     return propose(...args);
   });
-  await run("acl setuser ann -incr");
-  expect((await written)?.at(-1)).toMatch(/^-EXECABORT/);
+  await run("acl setuser ann -incr -strlen");
+  expect((await written)?.at(-1)).toMatch(refusal);
 });
 
 it("stores a script again that is loaded while SCRIPT FLUSH is being committed", async () => {

@@ -17,7 +17,7 @@ const ASKED = [
   "hello 2 AUTH user secret",
   "config get save",
   "multi",
-  "incr a",
+  "Incr a",
   "exec",
   "multi",
   "get",
@@ -35,6 +35,7 @@ async function shownBy(port: number): Promise<string[]> {
     ...ASKED,
     ["set", "bytes", '"\r\n\t\x07\b\x01\xff'],
     ["eval", "return redis.call('get', KEYS[1])", "1", "a"],
+    ["eval", "return redis.call('GET', KEYS[1])", "1", "a"],
   );
   const lines = await monitor.sendLine("echo end");
   return lines
@@ -49,6 +50,16 @@ describe("MONITOR", () => {
     expect(shown).toContain(' "auth" "(redacted)"');
     expect(shown).toContain('lua "get" "a"');
     expect(shown).toEqual(await shownBy(redis.port));
+  });
+
+  it("shows a pipelined command only once the blocking one before it has ended", async () => {
+    using monitor = await TestConnection.open(solo.server.port);
+    await monitor.sendLine("monitor");
+    const popped = send(solo.server.port, wordsOf("blpop q 0"), wordsOf("blpop q 0"));
+    await expect.poll(async () => String(await send(solo.server.port, ["info"]))).toContain("blocked_clients:1");
+    await send(solo.server.port, wordsOf("rpush q a b"));
+    await popped;
+    expect(String(await monitor.sendLine("echo end")).match(/blpop|rpush/g)).toEqual(["blpop", "rpush", "blpop"]);
   });
 
   it("truncates a long command", async () => {

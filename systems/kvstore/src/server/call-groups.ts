@@ -34,13 +34,14 @@ export function collectGroup(
   next: (name?: string) => Call | undefined,
   deferred: Call[],
 ): CallGroup | undefined {
-  const { client } = session;
+  const { client, server } = session;
   const maxCalls = maxGroupCalls(session);
   let group: CallGroup | undefined;
   let blockingName: string | undefined;
+  let onlyName: string | undefined;
   client.checkSteps = 0;
   while (group === undefined || (group.calls.length < maxCalls && client.checkSteps < MAX_GROUP_ACL_STEPS)) {
-    const call = next(blockingName);
+    const call = next(onlyName);
     if (!call) break;
     const isAlone = needsOwnGroup(call);
     const name = call.kind === "session" && mayBlock(call) ? call.name : undefined;
@@ -50,11 +51,13 @@ export function collectGroup(
       break;
     }
     blockingName = name;
+    // A write that a full store accepts may make room for the next command.
+    onlyName = call.kind === "write" && server.eviction.isFull ? call.name : name;
     group ??= { kind: call.kind, calls: [] };
     if (group.kind === "reply") group.kind = call.kind;
     group.calls.push(call);
-    // CLIENT CACHING applies to one command only.
-    const maxSessionCalls = client.tracking?.isCachingSet ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
+    // CLIENT CACHING applies to one command only, and MONITOR shows a whole group before it runs.
+    const maxSessionCalls = client.tracking?.isCachingSet || server.monitors.isOn ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
     if (isAlone || (call.kind === "session" && group.calls.length >= maxSessionCalls)) break;
   }
   return group;

@@ -27,6 +27,14 @@ export function callOf(request: Request, session: Session, isInMulti: boolean): 
   return resolve(name?.toString("latin1") ?? "", args, session, inline.isPlain, isInMulti);
 }
 
+/** Repeats the checks of a call that has passed them. Returns the same object if the outcome is the same. */
+export function checkAgain(call: Call, session: Session, isInMulti: boolean): Call {
+  // A refused EXEC and an HTTP request are not in the table.
+  if (call.kind === "reply" || (call.kind === "session" && call.command !== findCommand(call.name))) return call;
+  const again = resolve(call.name, call.args, session, call.isPlain, isInMulti);
+  return again.kind !== "reply" && again.kind === call.kind && again.command === call.command ? call : again;
+}
+
 /** A line that begins with one of these is HTTP, as a browser sends it, and not a Redis command. */
 const HTTP_WORDS = new Set(["post", "host:"]);
 

@@ -11,6 +11,7 @@
  * A client's FIN is only seen once the data before it was read. So the socket of a blocked client (BLPOP) is never
  * paused: otherwise an item could be popped for a client that has disconnected.
  */
+import { DeferredCalls } from "./deferred-calls.ts";
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
 import { isMessage, type Reply, ReplyError } from "../reply.ts";
@@ -54,10 +55,9 @@ export class Connection {
   readonly #parser: RequestParser;
   readonly #limits: RequestLimits;
   readonly #output = new OutputBuffer();
-  /** A stack of parsed calls left over from the previous group: they were of another kind, or it ended early. */
-  readonly #deferredCalls: Call[] = [];
+  readonly #deferred: DeferredCalls;
   readonly #mixedGroups: MixedGroups;
-  /** The request after a blocking command. It follows `#deferredCalls`. */
+  /** The request after a blocking command. It follows `#deferred`. */
   #uncheckedRequest: Request | undefined;
   /** Chunks that arrived while a group was being executed, and the memory that they take. */
   readonly #aheadChunks: Buffer[] = [];
@@ -79,8 +79,9 @@ export class Connection {
     this.#socket = socket;
     this.#limits = limits;
     this.#parser = new RequestParser(limits);
+    this.#deferred = new DeferredCalls(session);
     const next = (isAfterMulti: boolean) => this.#nextCall(undefined, isAfterMulti);
-    this.#mixedGroups = new MixedGroups(session, next, this.#deferredCalls);
+    this.#mixedGroups = new MixedGroups(session, next, this.#deferred.stack);
     socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("drain", () => session.server.outputBudget.update(this));
     socket.on("end", () => (this.#isBlocked ? this.destroy() : this.retire()));
@@ -208,7 +209,7 @@ export class Connection {
   }
 
   get #hasRequests(): boolean {
-    return this.#deferredCalls.length > 0 || this.#uncheckedRequest !== undefined || this.pendingBytes > 0;
+    return this.#deferred.stack.length > 0 || this.#uncheckedRequest !== undefined || this.pendingBytes > 0;
   }
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
@@ -244,6 +245,8 @@ export class Connection {
     const onReplies: OnReplies = (replies) => {
       this.#answer(group, replies);
       this.#mixedGroups.answered(group, replies.length);
+      // It would keep the arguments in memory.
+      this.session.writeBarrier = undefined;
       this.session.pushHeld();
       // A command that had to wait may have subscribed after its client left.
       if (this.#socket.destroyed) stopMessages(this.session);
@@ -276,7 +279,7 @@ export class Connection {
   }
 
   #answer({ calls }: CallGroup, replies: readonly Reply[]): void {
-    for (let i = calls.length - 1; i >= replies.length; i--) this.#deferredCalls.push(calls[i] as Call);
+    for (let i = calls.length - 1; i >= replies.length; i--) this.#deferred.stack.push(calls[i] as Call);
     for (let i = 0; i < replies.length; i++) {
       let reply = replies[i] ?? null;
       if (reply instanceof ReplyError) {
@@ -320,13 +323,15 @@ export class Connection {
   }
 
   #nextGroup(): CallGroup | undefined {
-    const group = this.#socket.destroyed ? undefined : collectGroup(this.session, this.#nextCall, this.#deferredCalls);
+    if (this.#socket.destroyed) return undefined;
+    this.#deferred.beginGroup();
+    const group = collectGroup(this.session, this.#nextCall, this.#deferred.stack);
     return group && this.#mixedGroups.extend(group);
   }
 
   readonly #nextCall = (name?: string, isInMulti = this.session.transaction.isOpen): Call | undefined => {
-    const call = this.#deferredCalls.pop();
-    if (call || this.#protocolError || this.session.isEnding) return call;
+    if (this.#deferred.stack.length > 0) return this.#deferred.take(name, isInMulti);
+    if (this.#protocolError || this.session.isEnding) return undefined;
     // A parsed request no longer counts as input, so no large one may wait behind a blocked call.
     if (name !== undefined && this.pendingBytes > MAX_UNCHECKED_BYTES) return undefined;
     try {

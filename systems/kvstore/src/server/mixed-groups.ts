@@ -5,7 +5,6 @@ import { findCommand } from "./commands/commands.ts";
 import { selectedBy } from "./databases.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
-import { DEFAULT_USER } from "./session/client-state.ts";
 import { isLogged, type Step } from "./session/mixed-pipeline.ts";
 import type { Session } from "./session/session.ts";
 import type { QueuedCommand } from "./session/transaction.ts";
@@ -37,7 +36,7 @@ export class MixedGroups {
   /** Returns a longer group with `steps` if that saves a commit, or else `group`. */
   extend(group: CallGroup): CallGroup {
     const mayContinue = group.kind === "write" ? this.#deferred.length > 0 : isCallOf("multi", group.calls[0]);
-    if (!mayContinue || this.#unmixedCalls > 0 || !mayMix(this.#session) || !this.#hasSameRules()) return group;
+    if (!mayContinue || this.#unmixedCalls > 0 || !mayMix(this.#session)) return group;
     const calls = [...group.calls];
     const steps = collectSteps(this.#session.database, this.#readerInto(calls));
     const length = steps.reduce((sum, { queued }) => sum + (queued ? queued.length + 2 : 1), 0);
@@ -50,16 +49,6 @@ export class MixedGroups {
   answered({ calls, steps }: CallGroup, count: number): void {
     if (steps && count < calls.length * MIN_ANSWERED_SHARE) this.#unmixedCalls = calls.length;
     if (this.#unmixedCalls > 0) this.#unmixedCalls -= count;
-    if (this.#deferred.length === 0) this.#session.transaction.userAtLookAhead = undefined;
-  }
-
-  /** Whether the waiting calls were checked by the user's present rules. If not, each EXEC must check again. */
-  #hasSameRules(): boolean {
-    const { client, server, transaction } = this.#session;
-    if (client.user === DEFAULT_USER) return true;
-    const user = server.users.find(client.user);
-    transaction.userAtLookAhead ??= user;
-    return user === transaction.userAtLookAhead;
   }
 
   /** Reads `calls`, and then appends the following ones, within the limits of a group. */
@@ -82,7 +71,7 @@ export class MixedGroups {
 function mayMix(session: Session): boolean {
   const { transaction, client, server } = session;
   if (transaction.isOpen || transaction.watchedCount > 0 || client.tracking || isSubscribed(session)) return false;
-  return !server.pause.isOn && !server.monitors.isOn && !server.outputBudget.isFull;
+  return !server.pause.isOn && !server.monitors.isOn && !server.outputBudget.isFull && !server.eviction.isFull;
 }
 
 /** By identity, since a refused EXEC has the same name. */

@@ -63,6 +63,8 @@ type ProposerStore = Pick<
 export class Proposer {
   /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
   takePriorityWrite: (() => PriorityWrite | undefined) | undefined;
+  /** Supplies the bytes of changes at which a batch ends. A short command, such as COPY, may add many. */
+  maxGrowthBytes: (() => number) | undefined;
   /** Supplies a cheap write that must be applied before this long one begins. Called until it returns undefined. */
   takePrerequisite: ((long: QueuedLongWrite) => PlannedWrite | undefined) | undefined;
   readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
@@ -313,7 +315,7 @@ export class Proposer {
       for (const operation of operations)
         if (this.#hasManyArgs(operation) || !estimate.add(operation) || !estimate.isReliable) return false;
     }
-    return true;
+    return !this.maxGrowthBytes || estimate.paddingBytes <= this.maxGrowthBytes();
   }
 
   #dryRunBatch(
@@ -322,6 +324,7 @@ export class Proposer {
     now: number,
   ): [batch: readonly PlannedWrite[], peakBytes: number, record: DryRunRecord | undefined] {
     const dryRun = this.#newDryRun(now);
+    if (this.maxGrowthBytes) dryRun.maxChangedBytes = this.maxGrowthBytes();
     const record = dryRun.record(this.#store);
     const defer = (work: Operation, proposal: Proposal): void => {
       this.#pendingLong = { work, proposal };

@@ -37,6 +37,8 @@ export class DryRun implements OperationRunner {
   readonly space: ScratchKeyspace;
   /** The peak memory of any command. */
   peakBytes = 0;
+  /** The entry is full with more changes than this. */
+  maxChangedBytes = Number.POSITIVE_INFINITY;
   readonly #store: Pick<Store, "stagedScratch">;
   readonly #limits: WorkLimits;
   readonly #query: Query;
@@ -61,6 +63,7 @@ export class DryRun implements OperationRunner {
 
   /** Whether the log entry should take no more commands. */
   get isFull(): boolean {
+    if (this.space.changedBytes > this.maxChangedBytes) return true;
     const maxMs = this.#turn.isOver() ? ENTRY_MS : ENTRY_WALL_MS;
     return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS || this.#spentMs > maxMs;
   }

@@ -111,6 +111,8 @@ export const hasManyArguments = (operation: Operation, { longSteps = Number.POSI
 
 /** The cost of the operations of one entry, which may depend on each other. */
 export class CostEstimate {
+  /** The most that SETRANGE and SETBIT add to their strings. The size of the operations does not show it. */
+  paddingBytes = 0;
   readonly #space: ReadableDatabase;
   #leftBytes: number;
   /** The operations whose time depends on the data. */
@@ -226,6 +228,7 @@ export class CostEstimate {
     this.#trackStringLength(end);
     const stored = space.get(args[hasCommandName ? 1 : 0] as Buffer);
     const splitBytes = splitHeadIn(stored)?.size ?? 0;
+    this.paddingBytes += Math.max(0, end - (splitBytes || (stored?.length ?? 0)));
     if (splitBytes > 0 && PATCH_CODES.has(code) && !this.#mayHaveReplaced)
       return PIECE_BYTES + Math.max(0, end - splitBytes);
     const rowBytes = this.#longestStringBytes + (stored?.length ?? 0);

@@ -28,7 +28,7 @@ export async function runUntilBlocked(
 ): Promise<readonly Reply[] | undefined> {
   let planned: readonly Reply[] = [];
   const plan: PlanCommand = (_, __, context) => {
-    const outcome = unlessLong(session.server.workLimits, () => attemptAll(calls, context, attempt));
+    const outcome = unlessLong(session.server.workLimits, () => attemptAll(session, calls, context, attempt));
     // Throwing discards the overlay.
     if (outcome === LONG) throw TOO_SLOW;
     planned = outcome.reply;
@@ -41,6 +41,7 @@ export async function runUntilBlocked(
 }
 
 function attemptAll(
+  { server }: Session,
   calls: readonly Args[],
   context: ExecutionContext,
   attempt: Attempt,
@@ -55,7 +56,8 @@ function attemptAll(
     if (outcome.reply === undefined) break;
     replies.push(outcome.reply);
     sizeBytes += args.reduce((sum, { length }) => sum + length, replyBytes(outcome.reply));
-    if (sizeBytes > MAX_BYTES || turn.isOver()) break;
+    // A blocked client gets what BLMOVE has brought before the next call can take it.
+    if (server.waiters.hasReadyKeys() || sizeBytes > MAX_BYTES || turn.isOver()) break;
   }
   return { reply: replies, operations };
 }

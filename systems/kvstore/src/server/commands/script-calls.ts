@@ -99,7 +99,7 @@ export class ScriptCalls implements ScriptHost {
     const command = this.#resolve(name, args);
     if (command instanceof ReplyError) return toLua(command, this.respVersion);
     const { monitors } = this.#session.server;
-    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name.toLowerCase(), args);
+    if (monitors.isOn) monitors.notify("lua", this.#context.space.index, command, name, args);
     const startedAt = performance.now();
     const reply = this.#run(name, command, args);
     return reply instanceof Promise

@@ -38,7 +38,7 @@ const command = (definition: Omit<SessionCommand, "kind" | "insideMulti">): Sess
 function multi({ transaction, client, server }: Session): Reply {
   if (transaction.isOpen) return new ReplyError("ERR MULTI calls can not be nested");
   transaction.open();
-  if (client.user !== DEFAULT_USER) transaction.user = transaction.userAtLookAhead ?? server.users.find(client.user);
+  if (client.user !== DEFAULT_USER) transaction.user = server.users.find(client.user);
   return OK;
 }
 

@@ -7,6 +7,7 @@
  *
  * Clients' writes join a batch only if its deletes bring the data within `maxmemory`, or at least below its size when
  * writes were last admitted. So no writer can outrun eviction, and lowering `maxmemory` does not stop writes.
+ * Once nothing is left to evict, the store `isFull`, and only writes that need no room join.
  */
 
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
@@ -36,8 +37,10 @@ const CHOOSING_MS = 20;
 const REAP = operation("reap", "2000");
 /** While the data is far above the limit, it must shrink by this much before writes are admitted again. */
 const PROGRESS_BYTES = 16 * 1024;
-/** Evicting for one very large write may take many batches. Other writes are admitted after this many. */
+/** Evicting for one very large write may take many batches. Other writes are admitted after this many, once. */
 const MAX_EVICTION_ONLY_BATCHES = 64;
+/** A batch takes no more commands once it may have exceeded the limit by this much. */
+const MAX_OVERSHOOT_BYTES = 1024 * 1024;
 
 export interface EvictorOptions {
   readonly backend: Backend;
@@ -65,7 +68,11 @@ export class Evictor {
   /** Above this size, writes wait. It is `maxmemory`, or higher while the data is still shrinking towards that. */
   #ceilingBytes = Number.POSITIVE_INFINITY;
   #evictionOnlyBatches = 0;
+  /** Whether writes were admitted above the ceiling since the data was last within the limit. */
+  #hasRaisedCeiling = false;
   #foundNoVictim = false;
+  /** The data's size when the last batch was planned, if that found no victim. */
+  #bytesAtLastReap = Number.POSITIVE_INFINITY;
   /** The store's version for which `isFull` was last decided, and the answer. */
   #isFullCache: readonly [version: number, isFull: boolean] | undefined;
   /** How many operations at the start of the batch under way are evictions. */
@@ -119,6 +126,10 @@ export class Evictor {
 
   get isCounting(): boolean {
     return !this.#sizeCounters.every(({ isComplete }) => isComplete);
+  }
+
+  get maxGrowthBytes(): number {
+    return Math.max(0, this.#maxBytes - this.usedBytes) + MAX_OVERSHOOT_BYTES;
   }
 
   get isOverLimit(): boolean {
@@ -181,7 +192,7 @@ export class Evictor {
   nextEvictions(): PriorityWrite | undefined {
     const excessBytes = this.usedBytes - this.#maxBytes;
     if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
-    else if (excessBytes <= 0) [this.#ceilingBytes, this.#foundNoVictim] = [this.#maxBytes, false];
+    else if (excessBytes <= 0) this.#noteWithinLimit();
     if (excessBytes <= 0 || checkWritable(this.#options.backend, "now")) return undefined;
     const { operations, freedBytes } = this.#planEvictions(excessBytes);
     const needsOwnBatch = this.#mustBlockWriters(this.usedBytes - freedBytes);
@@ -202,13 +213,23 @@ export class Evictor {
     };
   }
 
+  #noteWithinLimit(): void {
+    this.#ceilingBytes = this.#maxBytes;
+    this.#hasRaisedCeiling = false;
+    this.#foundNoVictim = false;
+    this.#bytesAtLastReap = Number.POSITIVE_INFINITY;
+  }
+
   #planEvictions(excessBytes: number): Evictions {
     // `nextReap() === 0`: deleted collections still take space. Evicting before they are collected would overshoot.
     const hasUncollectedRows = this.#store.nextReap() === 0;
     const evictions = hasUncollectedRows ? undefined : this.#chooseVictims(excessBytes);
     // An unfinished search for victims needs a batch too, so that writers wait and another batch follows.
     const isSearching = this.#victims?.mayFindMore ?? false;
-    this.#foundNoVictim = hasUncollectedRows ? this.#foundNoVictim : !evictions && !isSearching;
+    // Expired keys are no victims, but as long as removing them frees much, nobody is refused.
+    const isReaping = !evictions && this.#hasGarbage && this.usedBytes < this.#bytesAtLastReap - PROGRESS_BYTES;
+    this.#bytesAtLastReap = evictions ? Number.POSITIVE_INFINITY : this.usedBytes;
+    this.#foundNoVictim = hasUncollectedRows ? this.#foundNoVictim : !evictions && !isSearching && !isReaping;
     this.#isFullCache = undefined;
     return evictions ?? { operations: isSearching || this.#hasGarbage ? [REAP] : [], freedBytes: 0 };
   }
@@ -230,13 +251,13 @@ export class Evictor {
 
   /** Whether clients' writes must stay out of this batch. `remainingBytes` is the data's size after its evictions. */
   #mustBlockWriters(remainingBytes: number): boolean {
-    if (
-      !this.#foundNoVictim &&
-      remainingBytes > this.#ceilingBytes &&
-      this.#evictionOnlyBatches++ < MAX_EVICTION_ONLY_BATCHES
-    )
-      return true;
-    this.#ceilingBytes = Math.max(this.#maxBytes, remainingBytes - PROGRESS_BYTES);
+    const isFull = this.#foundNoVictim && this.isFull;
+    if (remainingBytes <= this.#maxBytes) this.#hasRaisedCeiling = false;
+    else if (!isFull && remainingBytes > this.#ceilingBytes) {
+      if (this.#hasRaisedCeiling || this.#evictionOnlyBatches++ < MAX_EVICTION_ONLY_BATCHES) return true;
+      this.#hasRaisedCeiling = true;
+    }
+    this.#ceilingBytes = isFull ? this.#maxBytes : Math.max(this.#maxBytes, remainingBytes - PROGRESS_BYTES);
     this.#evictionOnlyBatches = 0;
     return false;
   }

@@ -1,4 +1,6 @@
 /** The server's interface to key eviction. It does nothing while `maxmemory` is unset. */
+import type { WriteBarrier } from "../proposal.ts";
+import type { Call } from "./call.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { ReplyError } from "../../reply.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
@@ -13,7 +15,11 @@ import type { Proposer } from "../proposer.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
 
-type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "takePriorityWrite"> };
+type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "takePriorityWrite" | "maxGrowthBytes"> };
+
+/** Why a write that was accepted did not join a batch after all. */
+export const NO_ROOM = new KvStoreError("ended", OUT_OF_MEMORY.message);
+const NO_ROOM_FOR_EXEC = new KvStoreError("ended", `EXECABORT Transaction discarded because of: ${NO_ROOM.message}`);
 
 export class Eviction {
   readonly #options: Options;
@@ -33,6 +39,11 @@ export class Eviction {
   /** Undefined while `maxmemory` is unset. */
   get evictor(): Pick<Evictor, "usedBytes" | "isCounting" | "isFull" | "wouldOverflow" | "accesses"> | undefined {
     return this.#evictor;
+  }
+
+  /** Whether writes that need room are refused. */
+  get isFull(): boolean {
+    return this.#evictor?.isFull === true;
   }
 
   /** Changes a setting by its name in CONFIG. Returns the reason if the value is invalid. */
@@ -57,6 +68,7 @@ export class Eviction {
       const { proposer, backend } = this.#options;
       // During an import, the source's later commands need every key that it has.
       proposer.takePriorityWrite = () => (backend.store.isImporting ? undefined : evictor.nextEvictions());
+      proposer.maxGrowthBytes = () => evictor.maxGrowthBytes;
     }
   }
 
@@ -64,6 +76,7 @@ export class Eviction {
     this.#evictor?.stop();
     this.#evictor = undefined;
     this.#options.proposer.takePriorityWrite = undefined;
+    this.#options.proposer.maxGrowthBytes = undefined;
   }
 
   /** Why the command is refused now, if it is. A transaction is refused as a whole, before any of it runs. */
@@ -74,6 +87,16 @@ export class Eviction {
     // A client that has asked the wrong shard must learn the right one, which may have room.
     const { ownership } = this.#options.backend.store;
     return keysOf(command, args).some((key) => ownership.isForeign(key)) ? undefined : OUT_OF_MEMORY;
+  }
+
+  /** Repeats `refusal` after `first`, when the calls join a batch: the writes queued before them may fill the store. */
+  barrierFor(session: Session, calls: readonly Call[], first: WriteBarrier | undefined): WriteBarrier | undefined {
+    if (!this.#evictor) return first;
+    const isExec = calls[0]?.kind === "session" && calls[0].command.name === "exec";
+    const commands = isExec ? session.transaction.queued : calls;
+    const isRefused = (): boolean =>
+      this.isFull && commands.some((call) => "command" in call && this.refusal(session, call.command, call.args));
+    return () => first?.() ?? (isRefused() ? Promise.reject(isExec ? NO_ROOM_FOR_EXEC : NO_ROOM) : undefined);
   }
 
   /** Like `refusal`, for a function, or a script that declares flags. */

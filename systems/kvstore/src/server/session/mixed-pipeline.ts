@@ -16,7 +16,7 @@ import type { Operation } from "../../store/entry.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
 import { LONG, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOf } from "../../store/operations.ts";
-import { failureReply } from "../access.ts";
+import { canReadNow, failureReply } from "../access.ts";
 import { answerRead, replyToWrite } from "../command.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { queryOf } from "./planned.ts";
@@ -44,7 +44,7 @@ const NOT_SERVED = new KvStoreError("ended", "ERR the calls must be routed one b
 const REFUSALS = new Set<LeaseLogError["code"]>(["not-primary", "overloaded", "blocked", "too-large", "disk-full"]);
 
 const wasNothingLogged = (error: unknown): boolean =>
-  error === NOT_SERVED || (error instanceof LeaseLogError && REFUSALS.has(error.code));
+  error === NOT_SERVED || (error instanceof KvStoreError && error.code === "busy") || (error instanceof LeaseLogError && REFUSALS.has(error.code));
 
 export class MixedPipeline {
   readonly #session: Session;
@@ -89,7 +89,9 @@ export class MixedPipeline {
   }
 
   #isServedHere(): boolean {
-    const { router } = this.#session.server;
+    const { backend, eviction, router } = this.#session.server;
+    // In `async` mode, the commit does not prove that this member was still the primary when it read.
+    if (!canReadNow(backend) || eviction.isFull) return false;
     return !router?.isOn || this.#steps.every(({ call, queued }) => router.servesNow(queued ?? [call]));
   }
 

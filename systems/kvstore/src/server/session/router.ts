@@ -57,7 +57,7 @@ export class Router {
       routed.push(refusal && call.kind !== "reply" ? refused(session, call, refusal) : call);
       slots.push(isRefused ? undefined : slot);
     }
-    session.writeBarrier = () => this.#writeBarrier(session, slots);
+    session.slotBarrier = () => this.#writeBarrier(session, slots);
     session.run(kind, routed, (replies) => {
       const corrected = (reply: Reply, i: number): Reply =>
         routed[i]?.kind === "reply" ? reply : this.#correctRedirect(session, reply, slots[i]);

@@ -2,7 +2,7 @@
  * A client's settings and transaction, and the execution of its commands. connection.ts passes groups of pipelined
  * calls to `execute`. Reads go to reads.ts, writes are proposed to the log (proposer.ts), and the rest run directly.
  */
-
+import { NO_ROOM } from "./eviction.ts";
 import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -62,6 +62,8 @@ export class Session {
   /** The id of the staged restore that this client is sending (commands/staged-restore.ts). */
   restoreId: string | undefined;
   /** In cluster mode: delays the current calls' writes while one of their slots is being handed to another shard. */
+  slotBarrier: WriteBarrier | undefined;
+  /** The last checks of the current session command's writes: `slotBarrier`, and `maxmemory`. */
   writeBarrier: WriteBarrier | undefined;
   /** Set while this client keeps the shard's slots from moving, for a restore. */
   movePause: AbortController | undefined;
@@ -197,6 +199,7 @@ export class Session {
   /** The calls are of one command, or refused. None may start while an earlier one could still block. */
   async #runBlocking(calls: readonly Call[]): Promise<readonly Reply[]> {
     const first = calls[0] as Call;
+    this.writeBarrier = this.#barrierFor(calls);
     const accepted = calls.filter((call) => call.kind === "session");
     return first.kind === "session" && first.command.runPipelined && accepted.length === calls.length
       ? first.command.runPipelined(
@@ -213,11 +216,16 @@ export class Session {
       return call.reply;
     }
     if (call.kind === "queue") return this.#queue(call);
+    this.writeBarrier = this.#barrierFor([call]);
     return call.kind === "session" ? call.command.run(this, call.args) : new ReplyError("ERR mixed calls");
   }
 
+  #barrierFor(calls: readonly Call[]): WriteBarrier | undefined {
+    return this.server.eviction.barrierFor(this, calls, this.slotBarrier);
+  }
+
   #queue(call: Call & { kind: "queue" }): Reply {
-    this.transaction.queue(call.command, call.args);
+    this.transaction.queue(call);
     return QUEUED;
   }
 
@@ -243,7 +251,7 @@ export class Session {
     }
     this.server.proposer.propose(operations, {
       author: this,
-      barrier: this.writeBarrier,
+      barrier: this.#barrierFor(calls),
       isPipeline: true,
       respVersion: this.respVersion,
       acknowledged: (results, first, count) => {
@@ -257,6 +265,8 @@ export class Session {
         done(replies);
       },
       failed: (error) => {
+        // The calls are checked again, and only those that need room are refused.
+        if (error === NO_ROOM) return done([]);
         const failure = failureReply(this.server.backend, error);
         done(known.map((reply) => (reply === undefined ? failure : reply)));
       },

@@ -9,6 +9,8 @@ import type { Command } from "./command.ts";
 export interface QueuedCommand {
   readonly command: Command;
   readonly args: readonly Buffer[];
+  /** As the client has written it. */
+  readonly name?: string;
 }
 
 export type WatchedKey = readonly [key: Buffer, digest: Buffer, database: number];
@@ -28,8 +30,6 @@ export class Transaction {
   refusal: ReplyError | undefined;
   /** The rules of the client's user at MULTI, unless it is `default`. */
   user: User | undefined;
-  /** The same when the connection began to check calls ahead of their MULTI, until they have run (mixed-groups.ts). */
-  userAtLookAhead: User | undefined;
   #isOpen = false;
   #isAborted = false;
   #queued: QueuedCommand[] = [];
@@ -86,11 +86,11 @@ export class Transaction {
     this.#isOpen = true;
   }
 
-  queue(command: Command, args: readonly Buffer[]): void {
+  queue({ command, args, name }: Required<QueuedCommand>): void {
     if (this.#isAborted) return;
     this.#sizeBytes += args.reduce((size, arg) => size + arg.length + ARGUMENT_BYTES, ARGUMENT_BYTES);
     if (this.#queued.length >= MAX_QUEUED || this.#sizeBytes > MAX_QUEUED_BYTES) this.abort();
-    else this.#queued.push({ command, args: args.map(detached) });
+    else this.#queued.push({ command, args: args.map(detached), name });
   }
 
   /** The approximate memory that queued commands and watched keys take. */
