@@ -52,6 +52,23 @@ it("a running store scales out to three shards and back, with its keys, ACL user
   expect(third.replica.store.ownership.keys.size).toBe(0);
 });
 
+it("a store whose keys came into database 0 by SWAPDB scales out and back", async () => {
+  await using store = await ShardedStore.create({ shards: 1 });
+  await using client = await connectTo(await store.primary(0));
+  await client.callAll([["SELECT", "1"], ...KEYS.map((key) => ["XADD", key, "*", "f", "v"])]);
+  await client.call("SWAPDB", "0", "1");
+  await client.call("SELECT", "0");
+  await store.addShard(1);
+  store.want(2);
+  await store.balanced();
+  const moved = Number(await callOn(await store.primary(1), "DBSIZE"));
+  expect([moved > 100, await client.call("DBSIZE")]).toEqual([true, KEYS.length - moved]);
+  store.want(1);
+  await store.balanced();
+  expect(await client.callAll(KEYS.map((key) => ["XLEN", key]))).toEqual(KEYS.map(() => 1));
+  expect(await client.call("DBSIZE")).toBe(KEYS.length);
+});
+
 it("a shard 0 that has lost its disks claims no slots", async () => {
   await using store = await ShardedStore.create({ shards: 2, wanted: 2 });
   await store.balanced();

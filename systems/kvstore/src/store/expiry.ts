@@ -69,7 +69,7 @@ function operationFor(space: LayeredKeyspace, stored: Buffer): CurrentOperation 
 /** Up to `limit` keys of the table that have expired and may be removed, the earliest first. */
 function dueKeys({ ownership, now }: LayeredKeyspace, rows: LayeredRows, limit: number): readonly Buffer[] {
   const due: Buffer[] = [];
-  for (const { key } of ownership.reapable(rows.byExpiry(now + 1))) {
+  for (const { key } of ownership.reapable(rows, now + 1)) {
     if (due.length >= limit) break;
     due.push(key);
   }

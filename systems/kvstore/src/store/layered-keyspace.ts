@@ -345,8 +345,9 @@ export class LayeredKeyspace extends KeyspaceTime implements Keyspace {
   }
 
   nextExpiry(): number | undefined {
-    const [first] = this.ownership.reapable(this.#rows.byExpiry());
-    const times = [...(first ? [first.expiresAt] : []), ...(this.hasDatabases ? this.parts.expiries(1) : [])];
+    const [first] = this.ownership.reapable(this.#rows);
+    const [other] = this.hasDatabases ? this.ownership.reapable(this.parts) : [];
+    const times = [first, other].flatMap((row) => row?.expiresAt ?? []);
     return times.length === 0 ? undefined : Math.min(...times);
   }
 

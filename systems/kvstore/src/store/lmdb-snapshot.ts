@@ -7,7 +7,7 @@
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { corrupt } from "./damage.ts";
-import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "./databases/directory.ts";
+import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY, MAIN_DB } from "./databases/directory.ts";
 import { FORMAT_MARK_KEY, SPLIT_STRINGS_KEY } from "./format-mark.ts";
 import { GATE_KEY, isImportRow } from "./import-record.ts";
 import { IMPORTING } from "./import-steps.ts";
@@ -15,7 +15,7 @@ import type { Row } from "./keyspace.ts";
 import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";
 import { RECORD_KEY, recordIn } from "./slot-ownership.ts";
-import { ownContent, slotsIn } from "./slots/backup.ts";
+import { ownContent, slotsIn, unswapped } from "./slots/backup.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 import { valueIn } from "./value.ts";
@@ -73,6 +73,12 @@ function framesOf(frozen: FrozenView, dir: string, isForMember: boolean) {
   const sendsRestoreState = isForMember && (restoreState.staged !== undefined || restoreState.replaced.length > 0);
   const ownershipJson = isForMember ? undefined : partIn(live, RECORD_KEY);
   const record = ownershipJson && recordIn(ownershipJson);
+  const [physicalDb = MAIN_DB] = physicalDbs ?? [];
+  if (record && physicalDb !== MAIN_DB) {
+    const content = unswapped(physicalDb, () => contentOf(live).parts);
+    const plainHeader = { ...header, areas: undefined, slots: slotsIn(record) };
+    return { at, frames: encodeSnapshot(plainHeader, ownContent(record, content)) };
+  }
   const frames = sendsRestoreState
     ? encodeSnapshot(
         { ...header, replacement: restoreState },

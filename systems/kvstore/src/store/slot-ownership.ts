@@ -6,6 +6,8 @@
  *     0 (48 bit) | 16                      the record, as JSON
  *     0 (48 bit) | 17 | batch (48 bit)     a piece of a large value being migrated here (slots/import.ts)
  */
+import { MAIN_DB } from "./databases/directory.ts";
+import { keyIn, physicalDbOf } from "./databases/physical-db-rows.ts";
 import { KvStoreError } from "../errors.ts";
 import { afterFlush, applyChange, ownSlots, type ShardRecord } from "../shards/record.ts";
 import { countSlots, SLOTS, slotOf, slotTable } from "../shards/slot.ts";
@@ -14,7 +16,7 @@ import { markShardsFormat } from "./format-mark.ts";
 import type { KeyspaceOwnership } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
-import type { KeyCounts, LayeredRows } from "./layered-rows.ts";
+import type { KeyCounts, KeyRows, LayeredRows } from "./layered-rows.ts";
 
 const RECORD = 16;
 export const PIECES = 17;
@@ -56,6 +58,25 @@ export class SlotOwnership implements KeyspaceOwnership {
   constructor(space: LayeredKeyspace, keys: LayeredRows) {
     this.space = space;
     this.keys = keys;
+  }
+
+  /** The keys of database 0, with hidden and expired ones. Valid until the next flush. */
+  get rows(): KeyRows {
+    return this.space.rowsOf(0);
+  }
+
+  /** Whether SWAPDB has put database 0 into the table of parts (databases/directory.ts). */
+  get isSwapped(): boolean {
+    return this.space.physicalDbOf(0) !== MAIN_DB;
+  }
+
+  /** The key of database 0 that a row of the parts holds, if any. */
+  swappedKeyIn(rowKey: Buffer): Buffer | undefined {
+    return physicalDbOf(rowKey) === this.space.physicalDbOf(0) ? keyIn(rowKey) : undefined;
+  }
+
+  #keyOf(table: LayeredRows, rowKey: Buffer): Buffer {
+    return table === this.keys ? rowKey : (this.swappedKeyIn(rowKey) ?? rowKey);
   }
 
   get record(): ShardRecord | undefined {
@@ -149,15 +170,16 @@ export class SlotOwnership implements KeyspaceOwnership {
     if (this.record) throw ONE_DATABASE;
   }
 
-  /** Filters the keys that may be deleted on expiry. A migration's target must keep rows as the source sent them. */
-  reapable(keys: Iterable<ExpiringKey>): Iterable<ExpiringKey> {
-    return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openKeys(keys) : keys;
+  /** The rows that may be deleted on expiry. A migration's target must keep rows as the source sent them. */
+  reapable(table: LayeredRows, beforeMs?: number): Iterable<ExpiringKey> {
+    const keys = table.byExpiry(beforeMs);
+    return this.hasHidden || this.record?.outgoing?.stage === "frozen" ? this.#openKeys(table, keys) : keys;
   }
 
-  *#openKeys(keys: Iterable<ExpiringKey>): Generator<ExpiringKey> {
+  *#openKeys(table: LayeredRows, keys: Iterable<ExpiringKey>): Generator<ExpiringKey> {
     let skipped = 0;
     for (const one of keys) {
-      if (this.isOpen(one.key)) yield one;
+      if (this.isOpen(this.#keyOf(table, one.key))) yield one;
       else if (++skipped > MAX_SKIPPED_KEYS) return;
     }
   }
@@ -165,8 +187,9 @@ export class SlotOwnership implements KeyspaceOwnership {
   /** Whether one of this shard's own keys may have expired. Unlike `reapable`, this counts the frozen ones too. */
   mayKeepExpired(): boolean {
     let skipped = 0;
-    for (const { key } of this.keys.byExpiry(this.space.now + 1))
-      if (!this.isForeign(key) || ++skipped > MAX_SKIPPED_KEYS) return true;
+    const table = this.isSwapped ? this.space.parts : this.keys;
+    for (const { key } of table.byExpiry(this.space.now + 1))
+      if (!this.isForeign(this.#keyOf(table, key)) || ++skipped > MAX_SKIPPED_KEYS) return true;
     return false;
   }
 
@@ -191,9 +214,8 @@ export class SlotOwnership implements KeyspaceOwnership {
 
 export function multiDatabaseProblem(space: LayeredKeyspace): string | undefined {
   if (!space.hasDatabases) return undefined;
-  if (space.rowsOf(0) !== space.ownership.keys)
-    return "shards have only database 0, and SWAPDB has exchanged it with another; swap them back";
-  const { size } = space.count(undefined, NO_KEYS);
+  const { isSwapped, rows } = space.ownership;
+  const size = isSwapped ? space.count().size - rows.size : space.count(undefined, NO_KEYS).size;
   return size > 0 ? `shards have only database 0, and others hold ${size} keys; move or flush them` : undefined;
 }
 

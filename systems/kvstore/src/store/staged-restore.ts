@@ -199,7 +199,7 @@ export class StagedRestore {
   #refusalOfShard(): ReplyError | undefined {
     const { record } = this.#live.ownership;
     if (record?.incoming?.isSealed) return new ReplyError(HANDING_OVER.message);
-    const reason = record && multiDatabaseProblem(this.#staging);
+    const reason = record && (this.#staging.ownership.isSwapped ? SWAPPED : multiDatabaseProblem(this.#staging));
     return reason === undefined ? undefined : new ReplyError(`ERR this data can't be restored here: ${reason}`);
   }
 
@@ -220,3 +220,5 @@ export class StagedRestore {
     this.#state = { ...this.#state, staged: undefined };
   }
 }
+
+const SWAPPED = "shards have only database 0, and these rows are stored as those of another; use kvstore restore";

@@ -27,12 +27,16 @@ export function moveBlockersOf(
   return { obstacle, noRoom, splitStrings: splitStringsOf(backend) };
 }
 
-function splitStringsOf({ store, log }: ShardBackend): MoveBlockers["splitStrings"] {
+function splitStringsOf({ store, log }: Pick<ShardBackend, "store" | "log">): MoveBlockers["splitStrings"] {
   if (unlessDamaged(() => hasSplitStrings(store.ownership.space.parts))) return "has";
   return log.status().replicas.every(({ commandsVersion }) => commandsVersion >= SPLIT_STRINGS_VERSION)
     ? "knows"
     : undefined;
 }
+
+/** Whether SWAPDB has moved database 0, and all members can read the format that such a shard needs. */
+export const mayJoinSwapped = (backend: ShardBackend): boolean =>
+  backend.store.ownership.isSwapped && splitStringsOf(backend) !== undefined;
 
 const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
 const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
@@ -48,5 +52,7 @@ export function whyNotSharded({ store, log }: ShardBackend, shard: number): stri
       ({ state, commandsVersion }) => commandsVersion < SHARDS_VERSION && (isUnsharded || state !== "connecting"),
     );
   if (older.length > 0) return `${older.map(({ id }) => id).join(", ")} must run a version that knows shards`;
+  if (isUnsharded && ownership.isSwapped && splitStringsOf({ store, log }) === undefined)
+    return "after SWAPDB, all members must run this version first";
   return isUnsharded ? ownership.whyNotJoin(shard) : undefined;
 }

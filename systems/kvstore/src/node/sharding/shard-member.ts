@@ -25,8 +25,7 @@ import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
 import { operation } from "../../store/operations.ts";
 import { SlotCopy } from "../../store/slots/copy.ts";
 import { startSweep } from "../../store/slots/sweep.ts";
-import { moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";
-import { SharedSettings } from "./shared-settings.ts";
+import { mayJoinSwapped, moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";
 
 export interface ShardMemberOptions extends ShardBackend {
   readonly id: string;
@@ -284,9 +283,10 @@ export class MemberShards implements Shards {
         // Deferred: the next step may walk many keys, and clients' replies come first.
         const end = (wasApplied: boolean): void => void setImmediate(() => this.#runMoverStep(() => done(wasApplied)));
         const step = operation("slots", JSON.stringify(change), rows ?? EMPTY);
-        proposer.propose([step], {
+        const upgrade = change.type === "join" && mayJoinSwapped(this.#options) ? [operation("split")] : [];
+        proposer.propose([...upgrade, step], {
           endsBatch: change.type === "freeze",
-          acknowledged: (replies, first) => end(replies[first] === 1),
+          acknowledged: (replies, first) => end(replies[first + upgrade.length] === 1),
           failed: () => end(false),
         });
       },

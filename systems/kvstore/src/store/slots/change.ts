@@ -3,6 +3,7 @@
  * it.
  */
 
+import { hasSplitStrings } from "../format-mark.ts";
 import { EMPTY } from "../../buffers.ts";
 import { applyChange, type RecordChange } from "../../shards/record.ts";
 import { expectGarbage } from "../garbage.ts";
@@ -14,6 +15,8 @@ export function changeSlots(ownership: SlotOwnership, [text, batch = EMPTY]: rea
   const change = JSON.parse(String(text)) as RecordChange;
   const record = applyChange(ownership.record, change);
   if (!record || (change.type === "join" && ownership.whyNotJoin(change.shard) !== undefined)) return 0;
+  // Earlier versions would not find a swapped shard's keys. They refuse this entry, and any data with that mark.
+  if (change.type === "join" && ownership.isSwapped && !hasSplitStrings(ownership.space.parts)) return 0;
   if (change.type === "stage" && change.batch > 1) expectGarbage();
   const rows = new SlotImport(ownership, record.version, change.type === "stage" ? change.move.slots : undefined);
   rows.run(batch);

@@ -118,6 +118,8 @@ export class SlotCopy implements RowSource {
 
   /** Parts are tracked separately, since a part can change while its head stays the same. */
   #markPartDirty(key: Buffer): void {
+    const swappedKey = this.#ownership.swappedKeyIn(key);
+    if (swappedKey) this.#markKeyDirty(swappedKey);
     const collection = this.#collectionsById.get(collectionIdOf(key));
     if (!collection) return;
     const partKeyText = latin1(key);
@@ -134,7 +136,7 @@ export class SlotCopy implements RowSource {
     if (this.#writer.fill >= 1) return;
     let [rows, sizeBytes] = [0, 0];
     const from = this.#cursor && { start: this.#cursor, afterStart: true };
-    for (const { key, stored } of this.#ownership.keys.rows({ ...from, reusesBuffers: true })) {
+    for (const { key, stored } of this.#ownership.rows.rows({ ...from, reusesBuffers: true })) {
       if (this.#migratingSlots[slotOf(key)] === 1) this.#sendScannedKey(key, stored);
       sizeBytes += stored.length;
       if (this.#writer.fill >= 1 || ++rows >= SLICE_ROWS || sizeBytes > SLICE_BYTES || this.#partialKey !== undefined) {
@@ -163,7 +165,7 @@ export class SlotCopy implements RowSource {
   #resendKey(keyText: string, maxFill: number): boolean {
     if (this.#writer.fill >= maxFill) return false;
     const key = fromLatin1(keyText);
-    return this.#sendKey(keyText, key, this.#ownership.keys.get(key), maxFill);
+    return this.#sendKey(keyText, key, this.#ownership.rows.get(key), maxFill);
   }
 
   /** Returns false if the batch reached `maxFill` before the scan of the key's parts was done. */

@@ -67,20 +67,20 @@ export class SlotImport {
   }
 
   #replace(key: Buffer, value: Buffer | undefined, old: Buffer | undefined, hasParts = false): void {
-    const { space, keys } = this.#ownership;
+    const { space, rows } = this.#ownership;
     const isLargeCollection = value !== undefined && collectionIdIn(value) !== undefined;
     const id = !isLargeCollection ? undefined : hasParts ? requireCollectionId(old) : newCollection(space.parts).id;
     if (value && isSplitString(value)) markSplitStrings(space.parts);
     this.#prefix = id === undefined ? undefined : uint48Bytes(id);
     // `old` comes from `getHeader`, which truncates long strings to this length. Then look up the real size.
     const mayBeTruncated = old?.length === MAX_HEADER_BYTES;
-    this.addedBytes += rowBytes(key, value?.length) - (mayBeTruncated ? keys.bytesOf(key) : rowBytes(key, old?.length));
+    this.addedBytes += rowBytes(key, value?.length) - (mayBeTruncated ? rows.bytesOf(key) : rowBytes(key, old?.length));
     if (value || old) space.replaceHidden(key, value && id !== undefined ? withPartsId(value, id) : value, old);
     this.addedKeys += (value ? 1 : 0) - (old ? 1 : 0);
   }
 
   #oldRow(key: Buffer): Buffer | undefined {
-    return this.#ownership.keys.getHeader(this.#checkForeign(key));
+    return this.#ownership.rows.getHeader(this.#checkForeign(key));
   }
 
   #checkForeign(key: Buffer): Buffer {

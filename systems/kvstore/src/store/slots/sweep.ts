@@ -12,7 +12,7 @@ export function startSweep(ownership: SlotOwnership): LeftoverScan {
   let from = {};
   return () => {
     let rows = 0;
-    for (const { key } of ownership.keys.rows({ ...from, keysOnly: true, reusesBuffers: true })) {
+    for (const { key } of ownership.rows.rows({ ...from, keysOnly: true, reusesBuffers: true })) {
       if (writer.fill >= 1 || ++rows > SLICE_ROWS) {
         from = { start: Buffer.from(key) };
         return { keys: writer.take(), isLast: false };
