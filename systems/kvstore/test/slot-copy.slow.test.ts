@@ -23,7 +23,7 @@ const moves = (key: string): boolean => slotOf(Buffer.from(key)) >= SLOTS / 2;
 const [LEAVING, STAYING] = ["{a}", "{b}"];
 const count = (length: number, prefix: string): string[] => Array.from({ length }, (_, i) => prefix + i);
 
-async function startShard(shard: number, longSteps = 100_000) {
+async function startShard(shard: number, longSteps = 100_000, isSwapped = false) {
   const solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps } });
   const client = await Client.open(solo.target);
   const { ownership } = solo.store;
@@ -31,6 +31,7 @@ async function startShard(shard: number, longSteps = 100_000) {
     ((await solo.log.propose(encodeEntry(now, [one]))) as unknown[])[0];
   const change = async (wanted: RecordChange, rows: Uint8Array = Buffer.alloc(0)) =>
     run(operation("slots", JSON.stringify(wanted), rows));
+  if (isSwapped) for (const step of [operation("swap", "0", "1"), operation("split")]) await run(step);
   await change({ type: "join", storeId: "store", shard, incarnation: `shard-${shard}` });
   const sweep = async () => {
     for (const next = startSweep(ownership); ownership.record?.hasLeftovers; ) {
@@ -192,9 +193,11 @@ async function backupOf({ store }: Shard) {
   return { ...found, owners: found.owners.size };
 }
 
-it("a migrating key is visible only in the shard that owns its slot", async () => {
-  await using source = await startShard(0);
-  await using target = await startShard(1);
+const BOTH_LAYOUTS = [false, true];
+
+it.each(BOTH_LAYOUTS)("a migrating key is visible only in its slot's shard (after SWAPDB: %s)", async (isSwapped) => {
+  await using source = await startShard(0, undefined, isSwapped);
+  await using target = await startShard(1, undefined, isSwapped);
   await source.client.call("XADD", LEAVING, "*", "f", "v");
   await source.client.call("XADD", STAYING, "*", "f", "v");
   const changed: unknown[] = [];
@@ -228,12 +231,12 @@ it("a migrating key is visible only in the shard that owns its slot", async () =
   ])
     await expect(source.client.call(...words)).rejects.toThrow(/^TRYAGAIN slot 15495/);
   await source.sweep();
-  expect([changed, source.ownership.keys.size]).toEqual([[], 1]);
+  expect([changed, source.ownership.rows.size]).toEqual([[], 1]);
 });
 
-it("the target does not expire a migrating key, whose TTL the source may have removed", async () => {
-  await using source = await startShard(0);
-  await using target = await startShard(1);
+it.each(BOTH_LAYOUTS)("a key that loses its TTL while it migrates stays (after SWAPDB: %s)", async (isSwapped) => {
+  await using source = await startShard(0, undefined, isSwapped);
+  await using target = await startShard(1, undefined, isSwapped);
   await source.client.call("XADD", LEAVING, "*", "f", "v");
   await source.client.call("EXPIRE", LEAVING, "1000");
   const move = await begin(source, target);
