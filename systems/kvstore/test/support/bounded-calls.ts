@@ -136,8 +136,8 @@ export const WITHOUT_KEYS = [
     `keyslot myid myshardid addslots addslotsrange delslots delslotsrange flushslots setslot forget meet
     replicate reset failover bumpepoch saveconfig set-config-epoch count-failure-reports links`,
   ),
-  ...of("command", "count list getkeys"),
-  ...of("config", "set reset sources resetstat rewrite"),
+  ...of("command", "count list getkeys getkeysandflags"),
+  ...of("config", "set resetstat rewrite"),
   ...of("pubsub", "numsub shardnumsub"),
   ...of("script", "exists kill"),
   ...of("slowlog", "len reset"),

@@ -1,7 +1,7 @@
 /** Whether a command reads or writes each of its keys, for users who may only read some keys and write others. */
 import { latin1 } from "../../buffers.ts";
-import { type Args, type CommandSpec, fullNameOf, subcommandOf } from "../command.ts";
-import type { KeyAccess } from "../command-flags.ts";
+import { type Args, type CommandSpec, fullNameOf } from "../command.ts";
+import { type KeyFlags, keyFlagsOf } from "../key-flags.ts";
 import { keysOf } from "../keys-of.ts";
 
 export const READ = 1;
@@ -10,7 +10,11 @@ export const BOTH = 3;
 /** Reading and writing, as bits. */
 export type Access = 0 | 1 | 2 | 3;
 
-const BITS: Readonly<Record<KeyAccess, Access>> = { none: 0, r: READ, w: WRITE, rw: BOTH };
+const isChange = (flag: string): boolean => flag === "update" || flag === "insert" || flag === "delete";
+
+/** 0 if the command only reads metadata, such as a key's size. Any permission on the key is enough then. */
+const accessFor = (flags: KeyFlags): Access =>
+  ((flags.includes("access") ? READ : 0) | (flags.some(isChange) ? WRITE : 0)) as Access;
 
 /** A command with its arguments, for an ACL check. Each field is computed once for all of a user's selectors. */
 export class CheckedCall {
@@ -53,7 +57,6 @@ export class CheckedCall {
 }
 
 function accessedKeys(command: CommandSpec, args: Args): readonly (readonly [string, Access])[] {
-  const access = subcommandOf(command, args)?.access ?? command.access ?? [command.kind === "read" ? "r" : "rw"];
-  const byKey = typeof access === "function" ? access(args) : access;
-  return keysOf(command, args).map((key, i) => [latin1(key), BITS[byKey[i] ?? byKey.at(-1) ?? "rw"]]);
+  const [first, others = first] = keyFlagsOf(command, args);
+  return keysOf(command, args).map((key, i) => [latin1(key), accessFor(i === 0 ? first : others)]);
 }

@@ -5,7 +5,7 @@
 const UNIMPLEMENTED: ReadonlySet<string> = new Set([
   ..."bgrewriteaof bgsave debug lolwut migrate pfdebug pfselftest psync replconf replicaof".split(" "),
   ..."restore-asking save shutdown slaveof sync".split(" "),
-  ..."command|getkeysandflags latency|graph memory|doctor memory|malloc-stats memory|purge memory|stats".split(" "),
+  ..."latency|graph memory|doctor memory|malloc-stats memory|purge memory|stats".split(" "),
   ..."module|load module|loadex module|unload script|debug".split(" "),
   ..."arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset".split(" "),
   ..."arnext arop arring arscan arseek arset clusterscan commandlog hotkeys trimslots xcfgset xidmprecord".split(" "),

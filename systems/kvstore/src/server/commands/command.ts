@@ -1,7 +1,10 @@
 /** COMMAND: describes the commands to clients, proxies and redis-cli's hints. */
-import { type Reply, ReplyError, ReplyMap, ReplySet, SimpleString, SYNTAX_ERROR } from "../../reply.ts";
+import { keyFlagsOf } from "../key-flags.ts";
+import { describeCommand, isOnlyContainer, mayHaveNoKeys } from "./command-info.ts";
+import { flagSet } from "./key-specs.ts";
+import { type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { categoriesOf } from "../acl/categories.ts";
-import { type Args, hasArity, keyword } from "../command.ts";
+import { type Args, hasArity, keyword, subcommandOf } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
 import { keysOf } from "../keys-of.ts";
@@ -17,7 +20,8 @@ export function commandCommand(all: GetCommands): SessionCommand {
     COUNT: { arity: 2, run: () => all().length },
     LIST: { arity: -2, run: (_: Session, args: Args) => list(all(), args) },
     INFO: { arity: -2, run: withFewArguments((_: Session, [, ...names]) => info(all(), names)) },
-    GETKEYS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1)) },
+    GETKEYS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1), keysOf) },
+    GETKEYSANDFLAGS: { arity: -3, run: (_: Session, args: Args) => keysAmong(all(), args.slice(1), keysWithFlags) },
     DOCS: { arity: -2, run: withFewArguments((_: Session, [, ...names]) => docs(all(), names)) },
   });
   /** By version of RESP. Many clients ask for the whole table each time they connect. */
@@ -75,12 +79,22 @@ function list(commands: readonly Command[], [, filter, kind, value, ...more]: Ar
 }
 
 /** COMMAND GETKEYS name arg ...: for proxies that must know a command's keys. */
-function keysAmong(commands: readonly Command[], [name, ...args]: Args): Reply {
-  const found = commands.find((candidate) => candidate.name === String(name).toLowerCase());
-  if (!found) return new ReplyError("ERR Invalid command specified");
-  if (!found.keys && !found.keysIn) return new ReplyError("ERR The command has no key arguments");
-  if (!hasArity(found, args.length + 1)) return new ReplyError("ERR Invalid number of arguments specified for command");
-  return keysOf(found, args);
+function keysAmong(commands: readonly Command[], [name, ...args]: Args, describe: typeof keysWithFlags): Reply {
+  const lowerName = String(name).toLowerCase();
+  const found = commands.find((candidate) => candidate.name === lowerName);
+  const called = found?.subcommands && args.length > 0 ? subcommandOf(found, args) : found;
+  if (!found || !called) return new ReplyError("ERR Invalid command specified");
+  if ((!found.keys && !found.keysIn) || isOnlyContainer(found, args))
+    return new ReplyError("ERR The command has no key arguments");
+  if (!hasArity(called, args.length + 1)) return new ReplyError("ERR Invalid number of arguments specified for command");
+  const keys = describe(found, args);
+  return keys.length > 0 || mayHaveNoKeys(found) ? keys : new ReplyError("ERR Invalid arguments specified for command");
+}
+
+function keysWithFlags(command: Command, args: Args): readonly Reply[] {
+  const [first, others = first] = keyFlagsOf(command, args);
+  const [ofFirst, ofOthers] = [flagSet(first), flagSet(others)];
+  return keysOf(command, args).map((key, i) => [key, i === 0 ? ofFirst : ofOthers]);
 }
 
 /** Describes the named commands in the order of the names, with null for unknown ones. Without names, all. */
@@ -88,12 +102,6 @@ function info(commands: readonly Command[], names: Args): Reply {
   if (names.length === 0) return commands.map(infoOf);
   return names.map((name) => infoOf(find(commands, name)));
 }
-
-const FLAGS: Readonly<Record<Command["kind"], readonly string[]>> = {
-  read: ["readonly"],
-  write: ["write", "denyoom"],
-  session: ["loading", "stale", "fast"],
-};
 
 const DESCRIPTIONS = new Map<string, Reply>();
 
@@ -104,13 +112,8 @@ function infoOf(command: Command | undefined): Reply {
 }
 
 function describe(command: Command): Reply {
-  const { name, arity, kind, channels, keys = channels ?? [0, 0, 0], keysIn } = command;
-  const categories = categoriesOf(command, name);
-  // Cluster clients look for channels in place of keys if a command has the flag `pubsub`.
-  const more = [...(categories.includes("pubsub") ? ["pubsub"] : []), ...(keysIn ? ["movablekeys"] : [])];
-  const flags = [...FLAGS[kind], ...more].map((flag) => new SimpleString(flag));
-  const acl = new ReplySet(categories.map((category) => new SimpleString(`@${category}`)));
-  return [name, arity, new ReplySet(flags), ...keys, acl, [], [], subcommandsOf(command).map(infoOf)];
+  const [name = "", word] = command.name.split("|");
+  return describeCommand({ ...command, name }, word ? [Buffer.from(word)] : []);
 }
 
 function docs(commands: readonly Command[], names: Args): Reply {
@@ -118,9 +121,12 @@ function docs(commands: readonly Command[], names: Args): Reply {
   return new ReplyMap(found.flatMap((command) => (command ? [[command.name, doc(command)] as const] : [])));
 }
 
-const doc = ({ summary, group = "server" }: Command): Reply =>
-  new ReplyMap([
-    ["summary", summary],
+function doc(command: Command): Reply {
+  const subcommands = subcommandsOf(command);
+  return new ReplyMap([
+    ["summary", command.summary],
     ["since", "0.1.0"],
-    ["group", group],
+    ["group", command.group ?? "server"],
+    ...(subcommands.length > 0 ? [["subcommands", docs(subcommands, [])] as const] : []),
   ]);
+}

@@ -1,5 +1,6 @@
 /** EVAL and related commands: Lua scripts, which run atomically. */
 
+import { isAllowedInScripts } from "../session/command.ts";
 import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
@@ -13,7 +14,6 @@ import {
   type CommandResult,
   type ExecutionContext,
   hasArity,
-  hasFlag,
   keysCounted,
   keyword,
 } from "../command.ts";
@@ -52,9 +52,7 @@ export const resolver =
     if (!command) return UNKNOWN;
     if (!hasArity(command, args.length + 1)) return WRONG_ARITY;
     if (command.kind === "write") return command.asRead?.(args) ?? command;
-    const isAllowed =
-      command.kind === "read" || hasFlag(command, "allow-script") || (command.plan && !hasFlag(command, "no-script"));
-    return isAllowed ? command : NOT_ALLOWED;
+    return isAllowedInScripts(command) ? command : NOT_ALLOWED;
   };
 
 /** Whether the script says that it does not write. A script that is not known may write. */
