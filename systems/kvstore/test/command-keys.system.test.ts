@@ -1,12 +1,12 @@
 /** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
 import { programIn } from "@coracle/testing";
-import { type Frame, flat, framesIn } from "./support/frames.ts";
-import { resp, talk } from "./support/raw.ts";
 import { expect, it } from "vitest";
 import * as calls from "./support/bounded-calls.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
-import { redis74, startRedisAt } from "./support/redis-server.ts";
 import { sharedSolo } from "./support/fixtures.ts";
+import { type Frame, flat, framesIn } from "./support/frames.ts";
+import { resp, talk } from "./support/raw.ts";
+import { redis74, startRedisAt } from "./support/redis-server.ts";
 
 /** Where an argument looks like an option, or a count is wrong. */
 const MISLEADING = [
@@ -14,7 +14,15 @@ const MISLEADING = [
   ...["georadiusbymember a store 1 km", "georadius a 0 0 1 km store store count 1"],
   ...["xread count 1 streams streams b 0 0", "xreadgroup group streams streams streams a >"],
   ...["eval x 0 a", "evalsha x 2 a b c", "fcall_ro f 1 a b", "restore a 0 x", "watch a b", "xinfo groups a"],
-  ...["object help", "object nosuch a", "xgroup create a", "zunion 3 a", "set a get", "set a 1 get", "bitfield a get u8 0"],
+  ...[
+    "object help",
+    "object nosuch a",
+    "xgroup create a",
+    "zunion 3 a",
+    "set a get",
+    "set a 1 get",
+    "bitfield a get u8 0",
+  ],
 ];
 
 /** Each command is compared with the first of these that has it. */

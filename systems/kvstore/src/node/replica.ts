@@ -155,7 +155,7 @@ function storePasswords({ settings, logger }: ReplicaOptions): Passwords {
 
 function shardsOf(
   { id, host, settings, topology, proof, logger }: ReplicaOptions,
-  backend: ShardBackend,
+  backend: Omit<ShardBackend, "maySplitStrings">,
 ): MemberShards | undefined {
   if (!topology) return undefined;
   const bus = new WireBus({
@@ -165,7 +165,7 @@ function shardsOf(
     tls: settings.membersTls ? undefined : false,
     maxMessageBytes: maxCommandBytesOf(settings),
   });
-  return new MemberShards({ ...backend, id, topology, bus, logger });
+  return new MemberShards({ ...backend, id, topology, bus, logger, maySplitStrings: settings.splitStrings });
 }
 
 async function closeAll(closers: readonly (() => Promise<void> | void)[]): Promise<void> {

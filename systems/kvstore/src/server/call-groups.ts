@@ -57,7 +57,8 @@ export function collectGroup(
     if (group.kind === "reply") group.kind = call.kind;
     group.calls.push(call);
     // CLIENT CACHING applies to one command only, and MONITOR shows a whole group before it runs.
-    const maxSessionCalls = client.tracking?.isCachingSet || server.monitors.isOn ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
+    const maxSessionCalls =
+      client.tracking?.isCachingSet || server.monitors.isOn ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
     if (isAlone || (call.kind === "session" && group.calls.length >= maxSessionCalls)) break;
   }
   return group;

@@ -11,7 +11,7 @@
  * A client's FIN is only seen once the data before it was read. So the socket of a blocked client (BLPOP) is never
  * paused: otherwise an item could be popped for a client that has disconnected.
  */
-import { DeferredCalls } from "./deferred-calls.ts";
+
 import type { Socket } from "node:net";
 import { KvStoreError } from "../errors.ts";
 import { isMessage, type Reply, ReplyError } from "../reply.ts";
@@ -23,6 +23,7 @@ import { keepRequestsYoung } from "../store/garbage.ts";
 import { nextTurn, Turn } from "../turns.ts";
 import { type CallGroup, collectGroup } from "./call-groups.ts";
 import { callOf } from "./calls.ts";
+import { DeferredCalls } from "./deferred-calls.ts";
 import { MixedGroups } from "./mixed-groups.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call, OnReplies } from "./session/call.ts";

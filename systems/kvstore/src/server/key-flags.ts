@@ -52,6 +52,7 @@ const FLAGS = byName<FlagsByKey>([
 
 const VARIABLE_FLAGS = new Map<string, (args: Args) => KeyFlags>([
   ["set", (args) => (hasWord(args.slice(2), "GET", "IFEQ", "IFNE", "IFDEQ", "IFDNE") ? READ_AND_UPDATE : OVERWRITE)],
+  ["delex", (args) => (args.length > 1 ? TAKE : ["RM", "delete"])],
   ["bitfield", (args) => (hasWord(args.slice(1), "SET", "INCRBY") ? READ_AND_UPDATE : READ)],
 ]);
 

@@ -6,12 +6,13 @@
  *     0 (48 bit) | 16                      the record, as JSON
  *     0 (48 bit) | 17 | batch (48 bit)     a piece of a large value being migrated here (slots/import.ts)
  */
-import { MAIN_DB } from "./databases/directory.ts";
-import { keyIn, physicalDbOf } from "./databases/physical-db-rows.ts";
+
 import { KvStoreError } from "../errors.ts";
 import { afterFlush, applyChange, ownSlots, type ShardRecord } from "../shards/record.ts";
 import { countSlots, SLOTS, slotOf, slotTable } from "../shards/slot.ts";
 import { CollectionParts, isSystemRow } from "./collections/parts.ts";
+import { MAIN_DB } from "./databases/directory.ts";
+import { keyIn, physicalDbOf } from "./databases/physical-db-rows.ts";
 import { markShardsFormat } from "./format-mark.ts";
 import type { KeyspaceOwnership } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";

@@ -10,7 +10,11 @@ import { SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../../store/versions.ts";
 
 export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
   readonly log: Pick<MemberLog, "dataId" | "status" | "canRead" | "subscribe">;
+  /** The setting SPLIT_STRINGS. */
+  readonly maySplitStrings: boolean;
 }
+
+type FormatBackend = Pick<ShardBackend, "store" | "maySplitStrings"> & { readonly log: Pick<MemberLog, "status"> };
 
 export function moveBlockersOf(
   backend: ShardBackend,
@@ -27,24 +31,24 @@ export function moveBlockersOf(
   return { obstacle, noRoom, splitStrings: splitStringsOf(backend) };
 }
 
-function splitStringsOf({ store, log }: Pick<ShardBackend, "store" | "log">): MoveBlockers["splitStrings"] {
+function splitStringsOf({ store, log }: FormatBackend): MoveBlockers["splitStrings"] {
   if (unlessDamaged(() => hasSplitStrings(store.ownership.space.parts))) return "has";
   return log.status().replicas.every(({ commandsVersion }) => commandsVersion >= SPLIT_STRINGS_VERSION)
     ? "knows"
     : undefined;
 }
 
-/** Whether SWAPDB has moved database 0, and all members can read the format that such a shard needs. */
-export const mayJoinSwapped = (backend: ShardBackend): boolean =>
-  backend.store.ownership.isSwapped && splitStringsOf(backend) !== undefined;
+/** Whether SWAPDB has moved database 0, and the data may get the format that such a shard needs. */
+export const mayJoinSwapped = (backend: FormatBackend): boolean =>
+  backend.store.ownership.isSwapped && backend.maySplitStrings && splitStringsOf(backend) !== undefined;
 
 const OVERFLOW = "they don't fit into maxmemory, and its policy is noeviction";
 const ASYNC = "REPLICATION_MODE is async, in which a failover could lose a handover; set it to sync";
 
 /** Why this replica set can't be a shard yet. */
-export function whyNotSharded({ store, log }: ShardBackend, shard: number): string | undefined {
-  const { ownership } = store;
-  const isUnsharded = ownership.record === undefined;
+export function whyNotSharded(backend: ShardBackend, shard: number): string | undefined {
+  const { store, log } = backend;
+  const isUnsharded = store.ownership.record === undefined;
   // Sharding rules out a downgrade, so at first even disconnected replicas must be known to support it.
   const older = log
     .status()
@@ -52,7 +56,12 @@ export function whyNotSharded({ store, log }: ShardBackend, shard: number): stri
       ({ state, commandsVersion }) => commandsVersion < SHARDS_VERSION && (isUnsharded || state !== "connecting"),
     );
   if (older.length > 0) return `${older.map(({ id }) => id).join(", ")} must run a version that knows shards`;
-  if (isUnsharded && ownership.isSwapped && splitStringsOf({ store, log }) === undefined)
-    return "after SWAPDB, all members must run this version first";
-  return isUnsharded ? ownership.whyNotJoin(shard) : undefined;
+  return isUnsharded ? whyDataIsUnshardable(backend, shard) : undefined;
+}
+
+export function whyDataIsUnshardable(backend: FormatBackend, shard: number): string | undefined {
+  const { ownership } = backend.store;
+  return ownership.isSwapped && !mayJoinSwapped(backend)
+    ? "after SWAPDB, all members must run this version, and SPLIT_STRINGS must not be false"
+    : ownership.whyNotJoin(shard);
 }

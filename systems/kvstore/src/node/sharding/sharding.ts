@@ -20,6 +20,7 @@ import type { ServerSettings } from "../settings.ts";
 import { type JoinedShard, joinShard } from "./join.ts";
 import { annotationsOf, layoutIn, leaseOf } from "./layout.ts";
 import { registerShardMetrics } from "./metrics.ts";
+import { whyDataIsUnshardable } from "./move-blockers.ts";
 import { firstOrdinalOf, firstSetOf, parsePodName } from "./pod-names.ts";
 import { PodTopology, PRIMARY_ROLES } from "./pod-topology.ts";
 import { ShardSupervisor } from "./supervisor.ts";
@@ -111,7 +112,14 @@ export class Sharding {
     const { topology } = this;
     const label = (labels: object) =>
       kube.patch(resources.pods, id, { metadata: { labels } }, { namespace, timeoutMs: LABEL_TIMEOUT_MS });
-    const member = { id, set: this.#set, settings, log, shards, whyUnshardable: () => store.ownership.whyNotJoin(0) };
+    const member = {
+      id,
+      set: this.#set,
+      settings,
+      log,
+      shards,
+      whyUnshardable: () => whyDataIsUnshardable({ store, log, maySplitStrings: settings.splitStrings }, 0),
+    };
     const supervisor = new ShardSupervisor({ ...member, topology, election, label, logger });
     const stopping = new AbortController();
     health.serveJson("/shards", () => supervisor.report());

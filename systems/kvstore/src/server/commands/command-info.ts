@@ -75,7 +75,8 @@ function flagsOf(command: Command, args: Args): readonly string[] {
   const isLua = listed.includes("no_mandatory_keys");
   const flags = {
     write: command.kind === "write" || hasFlag(command, "write", args),
-    readonly: command.kind === "read" || hasFlag(command, "readonly", args) || (isLua && !hasFlag(command, "may-replicate")),
+    readonly:
+      command.kind === "read" || hasFlag(command, "readonly", args) || (isLua && !hasFlag(command, "may-replicate")),
     denyoom: needsRoom(command, args),
     admin: hasFlag(command, "admin", args),
     pubsub: hasFlag(command, "pubsub", args),
@@ -92,7 +93,8 @@ function flagsOf(command: Command, args: Args): readonly string[] {
   return Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? flag : []));
 }
 
-export const mayHaveNoKeys = (command: Command): boolean => rowOf(LISTED_FLAGS, command, []).includes("no_mandatory_keys");
+export const mayHaveNoKeys = (command: Command): boolean =>
+  rowOf(LISTED_FLAGS, command, []).includes("no_mandatory_keys");
 
 /** Whether this is HELP, or a command such as OBJECT without its subcommand. */
 export const isOnlyContainer = ({ subcommands, arity }: Command, [word]: Args): boolean =>

@@ -1,16 +1,17 @@
 /** COMMAND: describes the commands to clients, proxies and redis-cli's hints. */
-import { keyFlagsOf } from "../key-flags.ts";
-import { describeCommand, isOnlyContainer, mayHaveNoKeys } from "./command-info.ts";
-import { flagSet } from "./key-specs.ts";
+
 import { type Reply, ReplyError, ReplyMap, SYNTAX_ERROR } from "../../reply.ts";
 import { categoriesOf } from "../acl/categories.ts";
 import { type Args, hasArity, keyword, subcommandOf } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
 import { compileGlob } from "../glob.ts";
+import { keyFlagsOf } from "../key-flags.ts";
 import { keysOf } from "../keys-of.ts";
 import type { Command, SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
+import { describeCommand, isOnlyContainer, mayHaveNoKeys } from "./command-info.ts";
 import { container, withFewArguments } from "./container.ts";
+import { flagSet } from "./key-specs.ts";
 
 type GetCommands = () => readonly Command[];
 
@@ -86,7 +87,8 @@ function keysAmong(commands: readonly Command[], [name, ...args]: Args, describe
   if (!found || !called) return new ReplyError("ERR Invalid command specified");
   if ((!found.keys && !found.keysIn) || isOnlyContainer(found, args))
     return new ReplyError("ERR The command has no key arguments");
-  if (!hasArity(called, args.length + 1)) return new ReplyError("ERR Invalid number of arguments specified for command");
+  if (!hasArity(called, args.length + 1))
+    return new ReplyError("ERR Invalid number of arguments specified for command");
   const keys = describe(found, args);
   return keys.length > 0 || mayHaveNoKeys(found) ? keys : new ReplyError("ERR Invalid arguments specified for command");
 }

@@ -4,7 +4,8 @@ import { byName } from "../by-name.ts";
 import type { Args, CommandSpec } from "../command.ts";
 import { declaredKeyFlags, hasVariableFlags } from "../key-flags.ts";
 
-export const flagSet = (flags: readonly string[]): Reply => new ReplySet(flags.map((flag) => new SimpleString(flag)));
+export const flagSet = (flags: readonly string[]): ReplySet =>
+  new ReplySet(flags.map((flag) => new SimpleString(flag)));
 
 const mapOf = (fields: Record<string, Reply>): Reply => new ReplyMap(Object.entries(fields));
 const step = (type: string, spec: Record<string, Reply> = {}): Reply => mapOf({ type, spec: mapOf(spec) });

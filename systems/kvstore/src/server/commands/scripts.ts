@@ -1,6 +1,5 @@
 /** EVAL and related commands: Lua scripts, which run atomically. */
 
-import { isAllowedInScripts } from "../session/command.ts";
 import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
@@ -22,6 +21,7 @@ import { changesToFlush, changesToLoad, loadedSource } from "../scripts/loaded.t
 import { shaOf } from "../scripts/script.ts";
 import { shebangOf } from "../scripts/shebang.ts";
 import type { Command, FindCommand, PlanCommand, SessionCommand } from "../session/command.ts";
+import { isAllowedInScripts } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { container, type Subcommands } from "./container.ts";

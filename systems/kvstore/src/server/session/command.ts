@@ -4,7 +4,15 @@
  */
 import type { Reply } from "../../reply.ts";
 import type { MaybePromise } from "../../turns.ts";
-import { type Args, type CommandResult, type ExecutionContext, hasFlag, type ReadCommand, type SessionCommandSpec, type WriteCommand } from "../command.ts";
+import {
+  type Args,
+  type CommandResult,
+  type ExecutionContext,
+  hasFlag,
+  type ReadCommand,
+  type SessionCommandSpec,
+  type WriteCommand,
+} from "../command.ts";
 import type { Session } from "./session.ts";
 
 /** A command about the connection or the server, not about the data. */
@@ -45,4 +53,6 @@ export const sessionCommand = (definition: Omit<SessionCommand, "kind">): Sessio
 export const isScript = (command: Command): boolean => command.kind === "session" && command.planLong !== undefined;
 
 export const isAllowedInScripts = (command: Command): boolean =>
-  command.kind !== "session" || hasFlag(command, "allow-script") || (command.plan !== undefined && !hasFlag(command, "no-script"));
+  command.kind !== "session" ||
+  hasFlag(command, "allow-script") ||
+  (command.plan !== undefined && !hasFlag(command, "no-script"));

@@ -1,6 +1,5 @@
 /** The server's interface to key eviction. It does nothing while `maxmemory` is unset. */
-import type { WriteBarrier } from "../proposal.ts";
-import type { Call } from "./call.ts";
+
 import { KvStoreError } from "../../errors.ts";
 import type { ReplyError } from "../../reply.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
@@ -11,11 +10,15 @@ import { isDeniedOnOom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts"
 import { Evictor, type EvictorOptions } from "../eviction/evictor.ts";
 import { EVICTION_CONFIG, type EvictionSettings } from "../eviction/settings.ts";
 import { keysOf } from "../keys-of.ts";
+import type { WriteBarrier } from "../proposal.ts";
 import type { Proposer } from "../proposer.ts";
+import type { Call } from "./call.ts";
 import type { Command } from "./command.ts";
 import type { Session } from "./session.ts";
 
-type Options = EvictorOptions & { readonly proposer: Pick<Proposer, "propose" | "takePriorityWrite" | "maxGrowthBytes"> };
+type Options = EvictorOptions & {
+  readonly proposer: Pick<Proposer, "propose" | "takePriorityWrite" | "maxGrowthBytes">;
+};
 
 /** Why a write that was accepted did not join a batch after all. */
 export const NO_ROOM = new KvStoreError("ended", OUT_OF_MEMORY.message);

@@ -44,7 +44,9 @@ const NOT_SERVED = new KvStoreError("ended", "ERR the calls must be routed one b
 const REFUSALS = new Set<LeaseLogError["code"]>(["not-primary", "overloaded", "blocked", "too-large", "disk-full"]);
 
 const wasNothingLogged = (error: unknown): boolean =>
-  error === NOT_SERVED || (error instanceof KvStoreError && error.code === "busy") || (error instanceof LeaseLogError && REFUSALS.has(error.code));
+  error === NOT_SERVED ||
+  (error instanceof KvStoreError && error.code === "busy") ||
+  (error instanceof LeaseLogError && REFUSALS.has(error.code));
 
 export class MixedPipeline {
   readonly #session: Session;

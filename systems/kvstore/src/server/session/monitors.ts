@@ -61,7 +61,9 @@ export class Monitors {
       // The reply to RESET must be the next thing that its client reads.
       if (call.command.name === "reset") this.remove(session);
       let { database } = session;
-      for (const { command, args, name = command.name } of call.command.name === "exec" ? session.transaction.queued : []) {
+      for (const { command, args, name = command.name } of call.command.name === "exec"
+        ? session.transaction.queued
+        : []) {
         this.notify(session.address, database, command, name, args);
         database = selectedBy(command, args) ?? database;
       }

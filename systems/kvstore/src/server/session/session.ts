@@ -2,7 +2,7 @@
  * A client's settings and transaction, and the execution of its commands. connection.ts passes groups of pipelined
  * calls to `execute`. Reads go to reads.ts, writes are proposed to the log (proposer.ts), and the rest run directly.
  */
-import { NO_ROOM } from "./eviction.ts";
+
 import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -23,6 +23,7 @@ import type { Proposal, WriteBarrier } from "../proposal.ts";
 import { type Call, mayBlock, type OnReplies } from "./call.ts";
 import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
+import { NO_ROOM } from "./eviction.ts";
 import { answerReads, replyOf } from "./reads.ts";
 import type { Unconfirmed } from "./setting-changes.ts";
 import { Transaction } from "./transaction.ts";

@@ -2,14 +2,15 @@
  * Filters a shard's snapshot for a backup: it keeps the keys of the shard's own slots, and says which these are. It
  * leaves out the shard's migration state (shards/record.ts), so the backup fits any store.
  */
-import { TABLES } from "../databases/directory.ts";
-import { keyIn, physicalDbOf } from "../databases/physical-db-rows.ts";
-import { MAIN_COUNTS_KEY } from "../collections/fields/counts.ts";
+
 import { ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { slotOf, slotTable } from "../../shards/slot.ts";
 import type { SnapshotSlots } from "../../shards/types.ts";
+import { MAIN_COUNTS_KEY } from "../collections/fields/counts.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { collectionIdOf, ID_BYTES, isSystemRow } from "../collections/parts.ts";
+import { TABLES } from "../databases/directory.ts";
+import { keyIn, physicalDbOf } from "../databases/physical-db-rows.ts";
 import type { Row } from "../keyspace.ts";
 import { isSlotsRow } from "../slot-ownership.ts";
 import { PAUSE, type SnapshotContent } from "../snapshot.ts";

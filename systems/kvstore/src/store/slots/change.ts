@@ -3,9 +3,9 @@
  * it.
  */
 
-import { hasSplitStrings } from "../format-mark.ts";
 import { EMPTY } from "../../buffers.ts";
 import { applyChange, type RecordChange } from "../../shards/record.ts";
+import { hasSplitStrings } from "../format-mark.ts";
 import { expectGarbage } from "../garbage.ts";
 import type { SlotOwnership } from "../slot-ownership.ts";
 import { SlotImport } from "./import.ts";
