@@ -32,6 +32,7 @@ export type Flag =
   // Is for operators. MONITOR does not show it.
   | "admin"
   // ACL categories that follow neither from the group nor from another flag.
+  | "@admin"
   | "@dangerous"
   | "@set"
   | "@sortedset"

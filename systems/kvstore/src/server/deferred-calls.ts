@@ -8,6 +8,9 @@ import type { Call } from "./session/call.ts";
 import { DEFAULT_USER } from "./session/client-state.ts";
 import type { Session } from "./session/session.ts";
 
+const refusesSome = ({ backend, eviction, longScript }: Session["server"]): boolean =>
+  longScript.refusal !== undefined || eviction.isFull || backend.store.isImporting;
+
 export class DeferredCalls {
   /** The next call is last. */
   readonly stack: Call[] = [];
@@ -25,8 +28,7 @@ export class DeferredCalls {
     const { client, server } = this.#session;
     const hasRules = client.user !== DEFAULT_USER && !server.backend.store.isRestoring;
     const user = hasRules ? server.users.find(client.user) : undefined;
-    if (this.stack.length > 0 && (user !== this.#user || server.longScript.refusal || server.eviction.isFull))
-      this.#staleCount = this.stack.length;
+    if (this.stack.length > 0 && (user !== this.#user || refusesSome(server))) this.#staleCount = this.stack.length;
     this.#user = user;
   }
 

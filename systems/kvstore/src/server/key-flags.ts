@@ -51,8 +51,8 @@ const FLAGS = byName<FlagsByKey>([
 ]);
 
 const VARIABLE_FLAGS = new Map<string, (args: Args) => KeyFlags>([
-  ["set", (args) => (hasWord(args.slice(2), "GET", "IFEQ", "IFNE", "IFDEQ", "IFDNE") ? READ_AND_UPDATE : OVERWRITE)],
-  ["delex", (args) => (args.length > 1 ? TAKE : ["RM", "delete"])],
+  ["set", (args) => (hasWord(args.slice(2), "GET") ? READ_AND_UPDATE : OVERWRITE)],
+  ["delex", (args) => (args.length > 1 ? ["RW", "delete"] : ["RM", "delete"])],
   ["bitfield", (args) => (hasWord(args.slice(1), "SET", "INCRBY") ? READ_AND_UPDATE : READ)],
 ]);
 

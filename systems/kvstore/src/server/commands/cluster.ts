@@ -121,7 +121,7 @@ const refusals: Subcommands<Handler> = Object.fromEntries(
   Object.entries(UNSUPPORTED).flatMap(([advice, arities]) =>
     Object.entries(arities).map(([name, arity]) => {
       const refusal = new ReplyError(`ERR CLUSTER ${name} is not supported: ${advice}`);
-      return [name, { arity, run: () => refusal }];
+      return [name, { arity, flags: name === "LINKS" ? [] : ["admin" as const], run: () => refusal }];
     }),
   ),
 );

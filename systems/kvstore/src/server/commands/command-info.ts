@@ -36,7 +36,7 @@ const policies = (request: string, response?: string): string[] => [
 const TIPS = byName<readonly string[]>([
   [
     [RANDOM],
-    `dump object ttl pttl httl hpttl hrandfield srandmember zrandmember spop hscan sscan zscan lastsave time
+    `dump object ttl pttl hrandfield srandmember zrandmember spop hscan sscan zscan lastsave time
     xadd xautoclaim xclaim xpending xtrim xinfo|consumers client|info client|list
     cluster|bumpepoch cluster|count-failure-reports cluster|getkeysinslot cluster|info cluster|links cluster|myshardid
     cluster|nodes cluster|replicas cluster|shards cluster|slaves cluster|slots`,

@@ -99,14 +99,14 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
   sessionCommand({
     name: "lastsave",
     arity: 1,
-    flags: ["admin", "fast"],
+    flags: ["@admin", "@dangerous", "fast"],
     summary: "Returns the time of the last write, which is already on disk, or of the start if that is later.",
     run: ({ server }) => lastSaveSeconds(server),
   }),
   sessionCommand({
     name: "role",
     arity: 1,
-    flags: ["admin", "fast"],
+    flags: ["@admin", "@dangerous", "fast"],
     summary: "Returns the replication role, and the primary or the replicas.",
     run: role,
   }),

@@ -93,7 +93,7 @@ export class MixedPipeline {
   #isServedHere(): boolean {
     const { backend, eviction, router } = this.#session.server;
     // In `async` mode, the commit does not prove that this member was still the primary when it read.
-    if (!canReadNow(backend) || eviction.isFull) return false;
+    if (!canReadNow(backend) || eviction.isFull || backend.store.isImporting) return false;
     return !router?.isOn || this.#steps.every(({ call, queued }) => router.servesNow(queued ?? [call]));
   }
 
