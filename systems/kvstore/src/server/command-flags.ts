@@ -55,17 +55,8 @@ export type Flag =
   | "touch"
   | "no-touch";
 
-/**
- * `none`: the command only reads metadata, such as a key's existence or size, so any permission on the key is enough.
- */
-export type KeyAccess = "r" | "w" | "rw" | "none";
-
 export interface CommandTraits {
   /** A subcommand has its command's flags too. */
   readonly flags?: readonly Flag[];
-  /**
-   * What the command does with its first key, its second and so on; the last item is for all further keys. Absent: `r`
-   * for a read, `rw` for others.
-   */
-  readonly access?: readonly KeyAccess[] | ((args: readonly Buffer[]) => readonly KeyAccess[]);
+
 }

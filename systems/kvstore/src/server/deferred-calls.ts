@@ -17,7 +17,7 @@ export class DeferredCalls {
   readonly #session: Session;
   /** How many calls at the bottom of the stack must be checked again. */
   #staleCount = 0;
-  #user: User | undefined;
+  #rules: User | string | undefined;
 
   constructor(session: Session) {
     this.#session = session;
@@ -26,10 +26,10 @@ export class DeferredCalls {
   /** Call this before each group is collected. */
   beginGroup(): void {
     const { client, server } = this.#session;
-    const hasRules = client.user !== DEFAULT_USER && !server.backend.store.isRestoring;
-    const user = hasRules ? server.users.find(client.user) : undefined;
-    if (this.stack.length > 0 && (user !== this.#user || refusesSome(server))) this.#staleCount = this.stack.length;
-    this.#user = user;
+    const isStored = client.user !== DEFAULT_USER && !server.backend.store.isRestoring;
+    const rules = isStored ? server.users.find(client.user) : server.users.defaultRules;
+    if (this.stack.length > 0 && (rules !== this.#rules || refusesSome(server))) this.#staleCount = this.stack.length;
+    this.#rules = rules;
   }
 
   /** The stack must not be empty. With `name`, a call of another command is left there, unchecked. */

@@ -137,7 +137,7 @@ export const WITHOUT_KEYS = [
     replicate reset failover bumpepoch saveconfig set-config-epoch count-failure-reports links`,
   ),
   ...of("command", "count list getkeys getkeysandflags"),
-  ...of("config", "set resetstat rewrite"),
+  ...of("config", "set reset sources resetstat rewrite"),
   ...of("pubsub", "numsub shardnumsub"),
   ...of("script", "exists kill"),
   ...of("slowlog", "len reset"),

@@ -4,6 +4,7 @@
  * state of slot ownership (shards/record.ts); a shard has none until it has joined the sharded store.
  */
 
+import { SharedSettings } from "./shared-settings.ts";
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { allocate, EMPTY } from "../../buffers.ts";

@@ -9,7 +9,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { readFields } from "../../store/strings/bitfield.ts";
 import { bitIn, countOnes, firstBit, V2_OPERATORS } from "../../store/strings/bitmaps.ts";
-import { type Args, at, hasWord, keyword, readCommand, type WriteCommand } from "../command.ts";
+import { type Args, at,  keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readOnlyUnless } from "./edits.ts";
 
@@ -97,7 +97,6 @@ export const BIT_COMMANDS: readonly Command[] = [
     name: "bitop",
     arity: -4,
     flags: ["touch"],
-    access: ["w", "r"],
     keys: [2, -1, 1],
     summary: "Stores the result of a bitwise operation.",
     needsV2: ([operator]) => keyword(operator) in V2_OPERATORS,
@@ -105,7 +104,6 @@ export const BIT_COMMANDS: readonly Command[] = [
   edit({
     name: "bitfield",
     arity: -2,
-    access: (args) => [hasWord(args.slice(1), "SET", "INCRBY") ? "rw" : "r"],
     summary: "Reads and changes integer bit fields of a string.",
     asRead: readOnlyUnless(["SET", "INCRBY"], BITFIELD_RO),
   }),
@@ -115,7 +113,6 @@ export const BIT_COMMANDS: readonly Command[] = [
     arity: -2,
     group: "hyperloglog",
     flags: ["fast"],
-    access: ["w"],
     summary: "Adds elements to a HyperLogLog.",
   }),
   edit({
@@ -123,7 +120,6 @@ export const BIT_COMMANDS: readonly Command[] = [
     arity: -2,
     group: "hyperloglog",
     flags: ["touch"],
-    access: ["rw", "r"],
     keys: [1, -1, 1],
     summary: "Merges HyperLogLogs into one.",
   }),

@@ -234,7 +234,7 @@ const blockingPop = ({ name, baseCommand, kind, summary }: PopDefinition, write:
 
 /** A command that takes the arguments of `baseCommand`, with a timeout before or after them. */
 interface TimedDefinition
-  extends Pick<BlockingDefinition, "name" | "arity" | "group" | "flags" | "access" | "keys" | "summary"> {
+  extends Pick<BlockingDefinition, "name" | "arity" | "group" | "flags" | "keys" | "summary"> {
   readonly baseCommand: string;
   readonly kind: CollectionType;
   readonly isTimeoutFirst: boolean;
@@ -281,7 +281,6 @@ const withTimeout = (definition: TimedDefinition, write: Write, find: FindComman
 const MOVE = {
   kind: "list",
   flags: ["write", "deny-oom"],
-  access: ["rw", "w"],
   keys: [1, 2, 1],
   isTimeoutFirst: false,
   timeoutReply: null,

@@ -48,7 +48,6 @@ export const CONDITIONAL_STRING_COMMANDS: readonly Command[] = [
     name: "delex",
     arity: -2,
     flags: ["fast"],
-    access: ["w"],
     minVersion: REDIS_8_VERSION,
     freesSpace: "now",
     summary: "Removes a key, depending on its value or digest if wanted.",
@@ -65,7 +64,6 @@ export const CONDITIONAL_STRING_COMMANDS: readonly Command[] = [
   edit({
     name: "msetex",
     arity: -4,
-    access: ["w"],
     keys: [0, 0, 0],
     keysIn: keysOfPairs,
     minVersion: REDIS_8_VERSION,

@@ -109,7 +109,6 @@ export const DATABASE_COMMANDS: readonly Command[] = [
     name: "copy",
     arity: -3,
     flags: ["touch"],
-    access: ["r", "w"],
     keys: [1, 2, 1],
     summary: "Copies a value and its expiry.",
     minVersion: (args) => {

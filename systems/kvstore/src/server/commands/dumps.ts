@@ -162,7 +162,6 @@ const restore: Command = {
   name: "restore",
   arity: -4,
   flags: ["write", "@dangerous", "deny-oom"],
-  access: ["w"],
   keys: [1, 1, 1],
   summary: "Makes a key from what DUMP has returned.",
   plan,

@@ -43,7 +43,6 @@ const radius = (name: string, arity: number, form: SearchForm, summary: string):
       name,
       arity,
       flags: ["touch"],
-      access: ["r", "w"],
       // The options begin after the required arguments, whose number follows from the negative arity.
       keysIn: keysAfterOptions(STORE_OPTIONS, -arity - 1),
       summary,
@@ -75,7 +74,6 @@ export const GEO_COMMANDS: readonly Command[] = [
   edit({
     name: "geoadd",
     arity: -5,
-    access: ["w"],
     prepare: withinEdges,
     summary: "Adds members with their coordinates, or moves them.",
   }),
@@ -85,7 +83,6 @@ export const GEO_COMMANDS: readonly Command[] = [
     name: "geosearchstore",
     arity: -8,
     flags: ["touch"],
-    access: ["w", "r"],
     keys: [1, 2, 1],
     summary: "Stores the members in an area.",
     needsV2: (args) => polygonIndex(args.slice(2)) >= 0,

@@ -62,7 +62,6 @@ const existsCommand = (name: string, flags: readonly Flag[]): Command => ({
   name,
   arity: -2,
   flags,
-  access: ["none"],
   keys: [1, -1, 1],
   summary: "Counts which of the keys exist.",
   run: countExisting,
@@ -73,7 +72,6 @@ const deleteCommand = (name: string, flags: readonly Flag[]): Command =>
     name,
     arity: -2,
     flags,
-    access: ["w"],
     keys: [1, -1, 1],
     freesSpace: "now",
     summary: "Removes keys and counts those that existed.",
@@ -85,7 +83,6 @@ const renameCommand = (name: string, flags: readonly Flag[], condition: "" | "N"
     name,
     arity: 3,
     flags,
-    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary,
     plan: (args) => operation("rename", at(args, 0), at(args, 1), condition),
@@ -100,7 +97,6 @@ export const KEY_COMMANDS: readonly Command[] = [
     name: "type",
     arity: 2,
     flags: ["fast", "no-touch"],
-    access: ["none"],
     summary: "Tells the type of a key's value.",
     run: (space, args) => {
       const stored = peek(space, at(args, 0));

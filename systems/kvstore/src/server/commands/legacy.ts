@@ -77,7 +77,6 @@ export const LEGACY_COMMANDS: readonly Command[] = [
   writeCommand({
     name: "put",
     arity: 3,
-    access: ["w"],
     summary: "Sets a key.",
     plan: (args) => operation("put", at(args, 0), storedValue(at(args, 1))),
   }),
@@ -91,7 +90,6 @@ export const LEGACY_COMMANDS: readonly Command[] = [
     name: "delete",
     arity: 2,
     group: "generic",
-    access: ["w"],
     freesSpace: "now",
     summary: "Removes a key.",
     plan: (args) => operation("remove", at(args, 0)),

@@ -63,7 +63,7 @@ function findPositions(space: ReadableKeyspace, [key, item, ...words]: Args): Re
   return count === undefined ? (indexes[0] ?? null) : indexes;
 }
 
-const push = (name: string, summary: string) => edit({ name, arity: -3, flags: ["fast"], access: ["w"], summary });
+const push = (name: string, summary: string) => edit({ name, arity: -3, flags: ["fast"], summary });
 
 const pop = (name: string, summary: string) =>
   edit({
@@ -102,23 +102,21 @@ export const LIST_COMMANDS: readonly Command[] = [
     freesSpace: "now",
     summary: "Removes items from the first list that has some.",
   }),
-  edit({ name: "lmove", arity: 5, access: ["rw", "w"], keys: [1, 2, 1], summary: "Moves an item to another list." }),
+  edit({ name: "lmove", arity: 5, keys: [1, 2, 1], summary: "Moves an item to another list." }),
   edit({
     name: "rpoplpush",
     arity: 3,
-    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Moves the last item of a list to the front of another.",
   }),
-  edit({ name: "lset", arity: 4, access: ["w"], summary: "Replaces an item." }),
-  edit({ name: "linsert", arity: 5, access: ["w"], summary: "Inserts an item before or after another." }),
-  edit({ name: "lrem", arity: 4, access: ["w"], freesSpace: "now", summary: "Removes items that equal a value." }),
-  edit({ name: "ltrim", arity: 4, access: ["w"], freesSpace: "now", summary: "Removes all items outside of a range." }),
+  edit({ name: "lset", arity: 4, summary: "Replaces an item." }),
+  edit({ name: "linsert", arity: 5, summary: "Inserts an item before or after another." }),
+  edit({ name: "lrem", arity: 4, freesSpace: "now", summary: "Removes items that equal a value." }),
+  edit({ name: "ltrim", arity: 4, freesSpace: "now", summary: "Removes all items outside of a range." }),
   edit({
     name: "sort",
     arity: -2,
     flags: ["@dangerous", "@set", "@sortedset", "touch"],
-    access: ["r", "w"],
     readsPatterns,
     keysIn: keysOfSort,
     summary: "Sorts the members of a value, and stores them if wanted.",
@@ -129,7 +127,6 @@ export const LIST_COMMANDS: readonly Command[] = [
     name: "llen",
     arity: 2,
     flags: ["fast"],
-    access: ["none"],
     summary: "Counts the items of a list.",
     run: (space, args) => readList(space, at(args, 0)).size,
   }),

@@ -63,7 +63,7 @@ export function luaCommand(
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
   const traits: CommandTraits = isReadonly
-    ? { flags: ["no-script"], access: ["r"] }
+    ? { flags: ["no-script"] }
     : { flags: ["no-script", "may-replicate"] };
   return {
     ...definition,

@@ -35,10 +35,10 @@ const ofAccess =
   };
 
 const OBJECT: Subcommands<Run> = {
-  ENCODING: { arity: 3, access: ["none"], run: ofValue(encodingOf) },
-  REFCOUNT: { arity: 3, access: ["none"], run: ofValue(() => 1) },
-  IDLETIME: { arity: 3, access: ["none"], run: ofAccess(({ idleMs }) => Math.floor(idleMs / 1000)) },
-  FREQ: { arity: 3, access: ["none"], run: ofAccess(({ frequency }) => frequency) },
+  ENCODING: { arity: 3, run: ofValue(encodingOf) },
+  REFCOUNT: { arity: 3, run: ofValue(() => 1) },
+  IDLETIME: { arity: 3, run: ofAccess(({ idleMs }) => Math.floor(idleMs / 1000)) },
+  FREQ: { arity: 3, run: ofAccess(({ frequency }) => frequency) },
 };
 
 /** MEMORY USAGE key [SAMPLES n]. With n = 0 all elements are measured. */
@@ -51,7 +51,7 @@ function usage(space: ReadableKeyspace, args: Args): Reply {
   return stored ? usageOf(space, key, stored, args[3] && Number(samples)) : null;
 }
 
-const MEMORY: Subcommands<Run> = { USAGE: { arity: -3, access: ["none"], run: usage } };
+const MEMORY: Subcommands<Run> = { USAGE: { arity: -3, run: usage } };
 
 export const OBJECT_COMMANDS: readonly Command[] = [
   {

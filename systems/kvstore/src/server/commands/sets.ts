@@ -38,12 +38,11 @@ function countCommon(space: ReadableKeyspace, args: Args): Reply {
 }
 
 export const SET_COMMANDS: readonly Command[] = [
-  edit({ name: "sadd", arity: -3, flags: ["fast"], access: ["w"], summary: "Adds members to a set." }),
+  edit({ name: "sadd", arity: -3, flags: ["fast"], summary: "Adds members to a set." }),
   edit({
     name: "srem",
     arity: -3,
     flags: ["fast"],
-    access: ["w"],
     freesSpace: "now",
     summary: "Removes members of a set.",
   }),
@@ -51,7 +50,6 @@ export const SET_COMMANDS: readonly Command[] = [
     name: "smove",
     arity: 4,
     flags: ["fast", "allow-oom"],
-    access: ["rw", "w"],
     keys: [1, 2, 1],
     summary: "Moves a member to another set.",
   }),
@@ -68,7 +66,6 @@ export const SET_COMMANDS: readonly Command[] = [
       name,
       arity: -3,
       flags: ["touch"],
-      access: ["w", "r"],
       keys: [1, -1, 1],
       summary: `Stores what ${name.slice(0, -5).toUpperCase()} returns.`,
     }),
@@ -94,7 +91,6 @@ export const SET_COMMANDS: readonly Command[] = [
     name: "sismember",
     arity: 3,
     flags: ["fast"],
-    access: ["none"],
     summary: "Tells whether a set has a member.",
     run: (set, args) => (set.get(at(args, 0)) ? 1 : 0),
   }),
@@ -109,7 +105,6 @@ export const SET_COMMANDS: readonly Command[] = [
     name: "scard",
     arity: 2,
     flags: ["fast"],
-    access: ["none"],
     summary: "Counts the members of a set.",
     run: (set) => set.size,
   }),

@@ -82,10 +82,10 @@ const combineCommand = (name: string, summary: string, combination: Combination)
 const aggregatesByCount = (args: Args): boolean => hasWord(args.slice(1 + keysCounted(1)(args).length), "COUNT");
 
 const storeCommand = (name: string, summary: string, needsV2: (args: Args) => boolean = () => false) =>
-  edit({ name, arity: -4, flags: ["touch"], access: ["w", "r"], summary, keysIn: keysCounted(1), needsV2 });
+  edit({ name, arity: -4, flags: ["touch"], summary, keysIn: keysCounted(1), needsV2 });
 
 const removeRange = (name: string, summary: string) =>
-  edit({ name, arity: 4, access: ["w"], freesSpace: "now", summary });
+  edit({ name, arity: 4, freesSpace: "now", summary });
 
 const pop = (name: string, summary: string) =>
   edit({
@@ -102,11 +102,10 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     name: "zadd",
     arity: -4,
     flags: ["fast"],
-    access: ["w"],
     summary: "Adds members with their scores, or changes scores.",
   }),
   edit({ name: "zincrby", arity: 4, flags: ["fast"], summary: "Adds to a member's score." }),
-  edit({ name: "zrem", arity: -3, flags: ["fast"], access: ["w"], freesSpace: "now", summary: "Removes members." }),
+  edit({ name: "zrem", arity: -3, flags: ["fast"], freesSpace: "now", summary: "Removes members." }),
   removeRange("zremrangebyrank", "Removes the members in a range of ranks."),
   removeRange("zremrangebyscore", "Removes the members in a score range."),
   removeRange("zremrangebylex", "Removes a lexicographic range of members."),
@@ -127,7 +126,6 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     name: "zrangestore",
     arity: -5,
     flags: ["touch"],
-    access: ["w", "r"],
     keys: [1, 2, 1],
     summary: "Stores a range of members.",
   }),
@@ -183,7 +181,6 @@ export const SORTED_SET_COMMANDS: readonly Command[] = [
     name: "zcard",
     arity: 2,
     flags: ["fast"],
-    access: ["none"],
     summary: "Counts the members of a sorted set.",
     run: (set) => set.size,
   }),

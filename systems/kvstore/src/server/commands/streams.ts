@@ -120,7 +120,6 @@ const xread = blocking({
   keysIn: streamKeys,
   arity: -4,
   flags: ["readonly", "touch"],
-  access: ["r"],
   summary: "Reads entries of streams after given ids, or waits for some.",
   parse: (args) =>
     orReplyError(() => {
@@ -248,7 +247,6 @@ const xreadgroup = blocking({
   keysIn: streamKeys,
   arity: -7,
   flags: ["write", "touch"],
-  access: ["r"],
   summary: "Reads entries for a consumer of a group, or waits for some.",
   parse: (args) =>
     orReplyError(() => {
@@ -289,11 +287,11 @@ const xreadgroup = blocking({
 
 /** Only for arity, flags and HELP. `run` is never called: the store executes XGROUP as a write. */
 const GROUP_SUBCOMMANDS: Subcommands<() => Reply> = {
-  CREATE: { arity: -5, access: ["w"], run: () => null },
-  SETID: { arity: -5, flags: ["allow-oom"], access: ["w"], run: () => null },
-  DESTROY: { arity: 4, flags: ["allow-oom"], access: ["w"], run: () => null },
-  CREATECONSUMER: { arity: 5, access: ["w"], run: () => null },
-  DELCONSUMER: { arity: 5, flags: ["allow-oom"], access: ["w"], run: () => null },
+  CREATE: { arity: -5, run: () => null },
+  SETID: { arity: -5, flags: ["allow-oom"], run: () => null },
+  DESTROY: { arity: 4, flags: ["allow-oom"], run: () => null },
+  CREATECONSUMER: { arity: 5, run: () => null },
+  DELCONSUMER: { arity: 5, flags: ["allow-oom"], run: () => null },
 };
 
 const GROUP_CONTAINER = container("xgroup", GROUP_SUBCOMMANDS);
@@ -312,17 +310,16 @@ const xgroup: WriteCommand = {
 };
 
 const pendingCommand = (name: string, arity: number, summary: string): WriteCommand =>
-  edit({ name, arity, flags: ["fast", "allow-oom"], access: ["w"], summary });
+  edit({ name, arity, flags: ["fast", "allow-oom"], summary });
 
 const removalCommand = (name: string, arity: number, summary: string): WriteCommand =>
-  edit({ name, arity, flags: ["fast"], access: ["w"], minVersion: REDIS_8_VERSION, freesSpace: "now", summary });
+  edit({ name, arity, flags: ["fast"], minVersion: REDIS_8_VERSION, freesSpace: "now", summary });
 
 export const STREAM_COMMANDS: readonly Command[] = [
   edit({
     name: "xadd",
     arity: -5,
     flags: ["fast"],
-    access: ["w"],
     summary: "Adds an entry to a stream.",
     needsV2: hasV2Option,
   }),
@@ -330,19 +327,17 @@ export const STREAM_COMMANDS: readonly Command[] = [
     name: "xdel",
     arity: -3,
     flags: ["fast"],
-    access: ["w"],
     freesSpace: "now",
     summary: "Removes entries of a stream.",
   }),
   edit({
     name: "xtrim",
     arity: -4,
-    access: ["w"],
     freesSpace: "now",
     summary: "Removes the oldest entries of a stream.",
     needsV2: hasV2Option,
   }),
-  edit({ name: "xsetid", arity: -3, flags: ["fast"], access: ["w"], summary: "Sets the last id of a stream." }),
+  edit({ name: "xsetid", arity: -3, flags: ["fast"], summary: "Sets the last id of a stream." }),
   pendingCommand("xack", -4, "Acknowledges entries that a consumer got."),
   pendingCommand("xclaim", -6, "Gives pending entries to another consumer."),
   pendingCommand("xautoclaim", -6, "Gives entries that were pending for long to another consumer."),
@@ -356,7 +351,6 @@ export const STREAM_COMMANDS: readonly Command[] = [
     name: "xlen",
     arity: 2,
     flags: ["fast"],
-    access: ["none"],
     summary: "Counts the entries of a stream.",
     run: (space, [key]) => readStream(space, key as Buffer)?.size ?? 0,
   }),

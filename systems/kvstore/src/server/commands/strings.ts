@@ -19,7 +19,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { storedValue } from "../../store/value.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
-import { type Args, at, hasWord, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
+import { type Args, at,  type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS, type TimeUnit } from "./expiry.ts";
 import { hasComparison, setOptions } from "./set-options.ts";
@@ -96,7 +96,6 @@ const msetCommand = (name: string, operationName: "put" | "putAllIfAbsent", summ
   writeCommand({
     name,
     arity: -3,
-    access: ["w"],
     keys: [1, -1, 2],
     summary,
     plan: (args) => (args.length % 2 === 0 ? operationOn(operationName, storedPairs(args)) : wrongArity(name)),
@@ -136,7 +135,6 @@ const setexCommand = (name: string, unit: TimeUnit, summary: string): WriteComma
   writeCommand({
     name,
     arity: 4,
-    access: ["w"],
     summary,
     plan: (args, now) => {
       const time = futureTime(at(args, 1), unit, now, name);
@@ -161,7 +159,6 @@ export const STRING_COMMANDS: readonly Command[] = [
     name: "strlen",
     arity: 2,
     flags: ["fast"],
-    access: ["none"],
     summary: "Returns the length of a value.",
     run: (space, args) => lengthIn(peek(space, at(args, 0))),
   }),
@@ -171,7 +168,6 @@ export const STRING_COMMANDS: readonly Command[] = [
   writeCommand({
     name: "set",
     arity: -3,
-    access: (args) => [hasWord(args.slice(2), "GET") ? "rw" : "w"],
     summary: "Sets a key, with conditions and an expiry if wanted.",
     minVersion: (args) => (hasComparison(args) ? REDIS_8_VERSION : undefined),
     plan: planSet,
@@ -180,7 +176,6 @@ export const STRING_COMMANDS: readonly Command[] = [
     name: "setnx",
     arity: 3,
     flags: ["fast"],
-    access: ["w"],
     summary: "Sets a key that does not exist.",
     plan: (args) => operation("putIf", at(args, 0), storedValue(at(args, 1)), "N"),
     answer: asOneOrZero,
@@ -229,14 +224,12 @@ export const STRING_COMMANDS: readonly Command[] = [
     name: "append",
     arity: 3,
     flags: ["fast"],
-    access: ["w"],
     summary: "Adds bytes to the end of a value.",
     plan: (args) => operation("append", at(args, 0), at(args, 1)),
   }),
   writeCommand({
     name: "setrange",
     arity: 4,
-    access: ["w"],
     summary: "Overwrites a part of a value.",
     plan: planOverwrite,
   }),

@@ -318,7 +318,6 @@ export const TRANSACTION_COMMANDS: readonly SessionCommand[] = [
     name: "watch",
     arity: -2,
     flags: ["fast"],
-    access: ["none"],
     keys: [1, -1, 1],
     summary: "Makes EXEC depend on keys being unchanged.",
     run: watch,
