@@ -62,10 +62,13 @@ it("reads nothing while this member can't be sure that it is the primary", async
 });
 
 it("answers the reads between writes that get BUSY", async () => {
-  const script = run(`config set busy-reply-threshold 300; eval "while true do end" 0`);
-  await until(() => solo.server.stats.commands >= 2);
-  const replies = await run("set a 1; get a; set a 2; script kill; config set busy-reply-threshold 5000");
+  await run("config set busy-reply-threshold 300");
+  const { commands } = solo.server.stats;
+  const script = run(`eval "while true do end" 0`);
+  await until(() => solo.server.stats.commands > commands);
+  const replies = await run("set a 1; get a; set a 2; script kill");
   await script;
+  await run("config set busy-reply-threshold 5000");
   expect(replies.slice(0, 3).map((reply) => reply.split(" ")[0])).toEqual(["-BUSY", "$-1", "-BUSY"]);
 });
 

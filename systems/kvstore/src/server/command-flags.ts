@@ -58,5 +58,4 @@ export type Flag =
 export interface CommandTraits {
   /** A subcommand has its command's flags too. */
   readonly flags?: readonly Flag[];
-
 }

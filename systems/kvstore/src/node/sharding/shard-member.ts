@@ -4,7 +4,6 @@
  * state of slot ownership (shards/record.ts); a shard has none until it has joined the sharded store.
  */
 
-import { SharedSettings } from "./shared-settings.ts";
 import { randomBytes } from "node:crypto";
 import type { Logger } from "@coracle/pod";
 import { allocate, EMPTY } from "../../buffers.ts";
@@ -27,6 +26,7 @@ import { operation } from "../../store/operations.ts";
 import { SlotCopy } from "../../store/slots/copy.ts";
 import { startSweep } from "../../store/slots/sweep.ts";
 import { mayJoinSwapped, moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";
+import { SharedSettings } from "./shared-settings.ts";
 
 export interface ShardMemberOptions extends ShardBackend {
   readonly id: string;

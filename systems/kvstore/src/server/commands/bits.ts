@@ -9,7 +9,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { readFields } from "../../store/strings/bitfield.ts";
 import { bitIn, countOnes, firstBit, V2_OPERATORS } from "../../store/strings/bitmaps.ts";
-import { type Args, at,  keyword, readCommand, type WriteCommand } from "../command.ts";
+import { type Args, at, keyword, readCommand, type WriteCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { edit, readOnlyUnless } from "./edits.ts";
 

@@ -233,8 +233,7 @@ const blockingPop = ({ name, baseCommand, kind, summary }: PopDefinition, write:
   });
 
 /** A command that takes the arguments of `baseCommand`, with a timeout before or after them. */
-interface TimedDefinition
-  extends Pick<BlockingDefinition, "name" | "arity" | "group" | "flags" | "keys" | "summary"> {
+interface TimedDefinition extends Pick<BlockingDefinition, "name" | "arity" | "group" | "flags" | "keys" | "summary"> {
   readonly baseCommand: string;
   readonly kind: CollectionType;
   readonly isTimeoutFirst: boolean;

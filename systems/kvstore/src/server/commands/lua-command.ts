@@ -62,9 +62,7 @@ export function luaCommand(
     const { longScript, workLimits } = session.server;
     return outcomeOf(prepared, await longScript.run(jobOf(prepared), prepared.calls, workLimits.maxBytes));
   };
-  const traits: CommandTraits = isReadonly
-    ? { flags: ["no-script"] }
-    : { flags: ["no-script", "may-replicate"] };
+  const traits: CommandTraits = isReadonly ? { flags: ["no-script"] } : { flags: ["no-script", "may-replicate"] };
   return {
     ...definition,
     ...traits,

@@ -84,8 +84,7 @@ const aggregatesByCount = (args: Args): boolean => hasWord(args.slice(1 + keysCo
 const storeCommand = (name: string, summary: string, needsV2: (args: Args) => boolean = () => false) =>
   edit({ name, arity: -4, flags: ["touch"], summary, keysIn: keysCounted(1), needsV2 });
 
-const removeRange = (name: string, summary: string) =>
-  edit({ name, arity: 4, freesSpace: "now", summary });
+const removeRange = (name: string, summary: string) => edit({ name, arity: 4, freesSpace: "now", summary });
 
 const pop = (name: string, summary: string) =>
   edit({

@@ -19,7 +19,7 @@ import { parseInteger } from "../../store/numbers.ts";
 import { operation, operationOn, transactionOf } from "../../store/operations.ts";
 import { storedValue } from "../../store/value.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
-import { type Args, at,  type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
+import { type Args, at, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { futureTime, TIME_OPTIONS, type TimeUnit } from "./expiry.ts";
 import { hasComparison, setOptions } from "./set-options.ts";
