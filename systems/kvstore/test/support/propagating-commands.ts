@@ -9,9 +9,12 @@ export const SHORT_LIFE_MS = 8;
 const THEMES = [
   `set K 1 px T nx|xx|get?; set K 2 keepttl; psetex K T 3; setex K 99999 4; getex K px,T|persist|pxat,1; getdel K; getset K 5
    incr K; incrbyfloat K 0.1; append K 1; pexpire K T nx|xx|gt|lt?; persist K; setnx K 6; msetnx K 7 K 8; renamenx K K
-   setrange K 3 x; setbit K 40000 1; bitop or|xor K K K`,
+   setrange K 3 x; setbit K 40000 1; bitop or|xor|diff|one K K K; msetex 2 K 1 K 2 nx|xx? px,T|keepttl
+   set K 9 ifeq|ifne N px,T?; delifeq K N; delex K ifeq|ifne N; increx K byint,N|byfloat,0.5? px,T?`,
   `hset K F 1 F 2; hset K F 3; hpexpire K T nx|xx|gt|lt? fields 2 F F; hexpire K 99999|0 fields 1 F; hpersist K fields 1 F
-   hincrby K F 1; hincrbyfloat K F 0.5; hsetnx K F 4; hdel K F; hget K F; hgetall K; hrandfield K`,
+   hincrby K F 1; hincrbyfloat K F 0.5; hsetnx K F 4; hdel K F; hget K F; hgetall K; hrandfield K
+   hsetex K fnx|fxx|nx|xx? px,T|keepttl|pxat,1? fields 2 F 5 F 6; hgetex K px,T|persist|pxat,1 fields 2 F F
+   hgetdel K fields 2 F F`,
   `sadd K F F N N; spop K N?; smove K K F; sunionstore|sinterstore|sdiffstore K K K; sort K alpha store K`,
   `rpush K N N N; blpop|brpop K K 0.001; blmove K K left right 0.001; brpoplpush K K 0.001; blmpop 0.001 2 K K left count N
    lmpop 1 K right; sort K desc? limit,0,2? store K`,
@@ -20,7 +23,9 @@ const THEMES = [
   `xadd K * F N; xadd K * limit 1; xadd K nomkstream? maxlen ~ N limit,N? * F N; xadd K N-* F N; xdel K N-0
    xtrim K maxlen,~,N|minid,~,9999999999999 limit,N?; xgroup create K g 0|$ mkstream; xgroup create K g 0 mkstream
    xreadgroup group g F count N noack? streams K >; xreadgroup group g F streams K >|0; xack K g N-0
-   xgroup createconsumer K g c & xautoclaim K g c 0|2 0 count N justid?; xgroup setid K g 0|$; xgroup delconsumer K g F`,
+   xgroup createconsumer K g c & xautoclaim K g c 0|2 0 count N justid?; xgroup setid K g 0|$; xgroup delconsumer K g F
+   xdelex K keepref|delref|acked ids 1 N-0; xackdel K g keepref|delref|acked ids 1 N-0; xnack K g silent|fail ids 1 N-0
+   xadd K delref|acked maxlen ~? N N-* F N; xtrim K maxlen ~? N delref|acked; xreadgroup group g F claim 0 streams K >`,
   `pfadd K F N; pfcount K K?; pfmerge K K; pfdebug todense K`,
 ];
 

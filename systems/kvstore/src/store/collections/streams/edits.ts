@@ -77,7 +77,8 @@ const setId: Edit = (space, [key, word, ...words]): Reply => {
   });
   const stream = Stream.at(space, key as Buffer);
   if (!stream) return new ReplyError("ERR no such key");
-  const [newest] = stream.reader.range({ isReverse: true, limit: 1 });
+  // No entry is beyond the last id. Each stream of a dump ends with this command, so the search is worth saving.
+  const [newest] = lastId < stream.lastId ? stream.reader.range({ isReverse: true, limit: 1 }) : [];
   if (newest && lastId < newest.id)
     throw refusal("The ID specified in XSETID is smaller than the target stream top item");
   if (wanted.added !== undefined && wanted.added < stream.size)
