@@ -1,4 +1,5 @@
 /** The commands of Redis 8 and Valkey 9 beside the real servers. REDIS_FUZZ_RUNS and REDIS_FUZZ_SEED work here too. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
@@ -7,6 +8,7 @@ import { describe, expect, it } from "vitest";
 import { send, type Words } from "./support/conversation.ts";
 import { sharedSolo, tempDir } from "./support/fixtures.ts";
 import { type Frame, flat, framesIn } from "./support/frames.ts";
+import { beginImport, ID } from "./support/importing.ts";
 import { commandsIn, REDIS_THEMES, randomCall, VALKEY_THEMES } from "./support/random-newer-commands.ts";
 import { resp, talk } from "./support/raw.ts";
 import { startRedisAt } from "./support/redis-server.ts";
@@ -50,6 +52,17 @@ async function listenTo(port: number): Promise<TestConnection> {
   return listener;
 }
 
+/** Applies the commands to an empty store, as a migration does. */
+async function importAnew(propagated: Buffer): Promise<void> {
+  const commands = framesIn(propagated.toString("latin1"))
+    .map(({ items }) => ({ database: 0, words: items.map(({ text }) => text.replace(/^\$\d+ /, "")) }))
+    .filter(({ words }) => !/^(select|multi|exec)$/i.test(words[0]));
+  await send(solo.server.port, ["flushall"]);
+  await using migration = await beginImport(solo.target);
+  await migration.applyAll(commands);
+  await migration.client.finish(ID);
+}
+
 describe.each([
   ["Redis 8", programIn("REDIS_8", "redis-server 8.8"), REDIS_THEMES],
   ["Valkey 9", programIn("VALKEY_9", "valkey-server 9.1"), VALKEY_THEMES],
@@ -80,11 +93,9 @@ describe.each([
         expect(await run(port, ourEvents), `seed ${seed}`).toEqual(await run(real.port, realEvents));
 
         // The append-only file has what replicas get. Both replay it, since Redis leaves out an XDELEX that only drops references.
-        const propagated = Buffer.concat([readFileSync(logPath).subarray(offset), resp("quit")]);
-        const [replies] = await Promise.all([talk(port, propagated), talk(real.port, propagated)]);
+        const propagated = readFileSync(logPath).subarray(offset);
+        await Promise.all([importAnew(propagated), talk(real.port, Buffer.concat([propagated, resp("quit")]))]);
         offset = readFileSync(logPath).length;
-        expect(String(propagated)).toContain("flushall");
-        expect(replies, `seed ${seed}`).not.toMatch(/^-[A-Z]/m);
         expect(await transcript(port, state, 0), `replay of seed ${seed}`).toEqual(
           await transcript(real.port, state, 0),
         );

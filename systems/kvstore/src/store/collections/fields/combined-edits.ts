@@ -1,4 +1,5 @@
 /** HGETDEL, HGETEX and HSETEX, which read or set fields, and remove them or change their expiry in the same step. */
+import { wrongArity } from "../../../reply.ts";
 import { type Edit, reportAs } from "../../edit.ts";
 import { withTemporaryMemory } from "../../meter.ts";
 import { type Args, at, integerFrom, keyword, quoted, refusal } from "../arguments.ts";
@@ -48,7 +49,7 @@ function requestIn({ name, wordsPerField, groups }: Syntax, args: Args, now: num
     const option = keyword(args[i]);
     if (option === "FIELDS") {
       if (words) throw refusal("FIELDS keyword specified multiple times");
-      if (i + 2 >= args.length) throw refusal("wrong number of arguments");
+      if (i + 1 === args.length) throw refusal(wrongArity(name));
       const length = wordsPerField * integerFrom(1, args[++i], "invalid number of fields");
       if (i + length >= args.length) throw refusal("wrong number of arguments");
       words = args.slice(i + 1, i + 1 + length);
