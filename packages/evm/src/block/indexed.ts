@@ -2,10 +2,10 @@
  * Random access to a block's transactions and receipts. A wallet asks for one of thousands, and decoding them all costs
  * about as much as executing them did, mostly in garbage collection.
  */
-import { toInteger } from "../bytes/integers.ts";
-import { asRlpList, decodeRlp, itemOffsets, payloadOffset } from "../rlp/decode.ts";
+import { asRlpList, decodeRlp, integerInList, itemOffsets, payloadOffset } from "../rlp/decode.ts";
+import { type FeeCaps, readFeeCaps } from "../transaction/formats.ts";
 import { StoredTransaction } from "../transaction/stored.ts";
-import type { Transaction } from "../transaction/transaction.ts";
+import type { Transaction, TransactionType } from "../transaction/transaction.ts";
 import type { Bytes } from "../types.ts";
 import type { Block } from "./block.ts";
 import { type Header, readHeader } from "./header.ts";
@@ -17,10 +17,12 @@ export interface IndexedBlock {
   readonly transactionCount: number;
   readonly ommers: readonly Header[];
   transaction(index: number): Transaction | undefined;
+  /** The transaction must exist. */
+  feeCaps(index: number): FeeCaps;
   /** The receipt must exist. */
   logsBloom(index: number): Bytes;
   receipt(index: number): Receipt | undefined;
-  /** The gas that the earlier transactions have used. The receipt must exist. */
+  /** The gas that the earlier transactions have used. Their receipts must exist. */
   gasBefore(index: number): bigint;
   /** The number of the earlier transactions' logs. The receipt must exist. */
   logsBefore(index: number): number;
@@ -33,6 +35,7 @@ export function indexDecoded({ header, transactions, ommers }: Block, receipts: 
     transactionCount: transactions.length,
     logsBloom: (index) => receipts[index]!.logsBloom,
     transaction: (index) => transactions[index],
+    feeCaps: (index) => transactions[index]!,
     receipt: (index) => receipts[index],
     gasBefore: (index) => receipts[index - 1]?.cumulativeGasUsed ?? 0n,
     logsBefore: prefixSums((index) => receipts[index]!.logs.length),
@@ -78,13 +81,20 @@ export class EncodedBlock implements IndexedBlock {
     return encoded && new StoredTransaction(encoded, this.#senders.subarray(index * 20, index * 20 + 20));
   }
 
+  feeCaps(index: number): FeeCaps {
+    const at = this.#transactionOffsets[index]!;
+    if (isListAt(this.#block, at)) return readFeeCaps(0, this.#block, at);
+    const typeAt = payloadOffset(this.#block, at);
+    return readFeeCaps(this.#block[typeAt] as TransactionType, this.#block, typeAt + 1);
+  }
+
   receipt(index: number): Receipt | undefined {
     const encoded = itemAt(this.#receipts, this.#receiptOffsets, index);
     return encoded && decodeReceipt(encoded);
   }
 
   gasBefore(index: number): bigint {
-    return index === 0 ? 0n : toInteger(itemAt(this.#receipts, this.#receiptFields(index - 1), GAS_FIELD)!);
+    return index === 0 ? 0n : integerInList(this.#receipts, this.#receiptListAt(index - 1), GAS_FIELD);
   }
 
   readonly logsBefore = prefixSums(
@@ -92,9 +102,13 @@ export class EncodedBlock implements IndexedBlock {
   );
 
   #receiptFields(index: number): readonly number[] {
+    return itemOffsets(this.#receipts, this.#receiptListAt(index));
+  }
+
+  #receiptListAt(index: number): number {
     const start = payloadOffset(this.#receipts, this.#receiptOffsets[index]!);
     // All but legacy receipts begin with their type.
-    return itemOffsets(this.#receipts, isListAt(this.#receipts, start) ? start : start + 1);
+    return isListAt(this.#receipts, start) ? start : start + 1;
   }
 }
 

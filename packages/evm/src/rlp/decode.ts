@@ -60,6 +60,17 @@ export function itemOffsets(bytes: Bytes, at: number): number[] {
 /** The position after the prefix of the item that begins at `at`. */
 export const payloadOffset = (bytes: Bytes, at: number): number => readHead(bytes, at, bytes.length).start;
 
+/** Reads one integer of the list that begins at `at`, without looking at the items after it. */
+export function integerInList(bytes: Bytes, at: number, index: number): bigint {
+  const list = readHead(bytes, at, bytes.length);
+  if (!list.isList) throw expected("a list");
+  let next = list.start;
+  for (let skipped = 0; skipped < index; skipped++) next = readHead(bytes, next, list.end).end;
+  const { isList, start, end } = readHead(bytes, next, list.end);
+  if (isList) throw expected("a byte string");
+  return canonicalIntegerAt(bytes, start, end, 32);
+}
+
 /**
  * A list whose items are read by index, as strictly as `decodeRlp` reads them. It makes no views of integers, which
  * would take most of the time for decoding a transaction. The inside of a nested list is checked only when it is read.

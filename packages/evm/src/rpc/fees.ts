@@ -1,12 +1,14 @@
 /** Fee suggestions and `eth_feeHistory`. */
-import type { Block, ChainReader, Header, PoolAccess, Receipt } from "../backend.ts";
+import type { ChainReader, Header, PoolAccess } from "../backend.ts";
 import { blobBaseFee, nextBaseFee, nextExcessBlobGas } from "../block/fees.ts";
+import { type IndexedBlock, indexDecoded } from "../block/indexed.ts";
 import { toQuantity } from "../bytes/hex.ts";
 import { GAS_PER_BLOB } from "../forks/rules.ts";
 import type { Hash } from "../types.ts";
 import { type BlockNumber, isPending, latest, oldestNumber, requireHeader } from "./block-id.ts";
 import type { Deadline } from "./call/deadline.ts";
 import { failed, pruned } from "./errors.ts";
+import { indexedBlockOf } from "./find-transaction.ts";
 import type { Json } from "./format/header.ts";
 import { effectiveGasPrice } from "./format/transaction.ts";
 
@@ -59,37 +61,43 @@ function usualTipAt(chain: ChainReader, head: Header): bigint {
   return tip < MAX_TIP ? tip : MAX_TIP;
 }
 
-/** Caches each block's cheapest tips, because wallets ask before each payment, and full blocks are slow to decode. */
+/** Caches each block's cheapest tips, because wallets ask before each payment. */
 const samples = new WeakMap<Header, readonly bigint[]>();
 
 function samplesOf(chain: ChainReader, hash: Hash): readonly bigint[] {
   const header = chain.header(hash);
   const known = header && samples.get(header);
   if (known) return known;
-  const block = chain.block(hash);
+  const block = indexedBlockOf(chain, hash);
   const found = block ? tipsOf(block).slice(0, SAMPLES_PER_BLOCK) : [];
   if (header && block) samples.set(header, found);
   return found;
 }
 
 /** Returns the tips of a block in ascending order, without transactions that paid (almost) none. */
-const tipsOf = ({ header, transactions }: Block): bigint[] =>
-  transactions
-    .map((transaction) => effectiveGasPrice(transaction, header.baseFeePerGas) - (header.baseFeePerGas ?? 0n))
+const tipsOf = (block: IndexedBlock): bigint[] =>
+  Array.from({ length: block.transactionCount }, (_, index) => tipAt(block, index))
     .filter((tip) => tip > 1n)
     .sort(ascending);
+
+function tipAt(block: IndexedBlock, index: number): bigint {
+  const { baseFeePerGas } = block.header;
+  const tip = effectiveGasPrice(block.feeCaps(index), baseFeePerGas) - (baseFeePerGas ?? 0n);
+  // System transactions pay nothing, not even the base fee.
+  return tip < 0n ? 0n : tip;
+}
 
 const ascending = (a: bigint, b: bigint): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** A block for the fee history. The pending block is not stored, so its transactions are loaded separately. */
 interface HistoryBlock {
   readonly header: Header;
-  readonly body: () => { readonly block: Block | undefined; readonly receipts: readonly Receipt[] | undefined };
+  readonly body: () => IndexedBlock | undefined;
 }
 
 function storedBlock(chain: ChainReader, number: bigint): HistoryBlock {
   const { hash, value: header } = requireHeader(chain, { number });
-  return { header, body: () => ({ block: chain.block(hash), receipts: chain.receipts(hash) }) };
+  return { header, body: () => indexedBlockOf(chain, hash) };
 }
 
 export interface FeeHistoryRequest {
@@ -126,7 +134,9 @@ export async function feeHistory(
     if (deadline.shouldAbort()) throw deadline.error();
     const number = oldest + BigInt(i);
     const isStored = pending === undefined || number < last;
-    const found = isStored ? storedBlock(chain, number) : { header: pending.block.header, body: () => pending };
+    const found = isStored
+      ? storedBlock(chain, number)
+      : { header: pending.block.header, body: () => indexDecoded(pending.block, pending.receipts) };
     return cachedFees(found.header, key, () => feesOf(chain, found, percentiles));
   });
   const newestRow = rows.at(-1)!;
@@ -169,16 +179,10 @@ function feesOf(chain: ChainReader, { header, body }: HistoryBlock, percentiles:
 }
 
 /** Returns the tips at these percentiles of the gas that the block used. */
-function rewardsOf({ block, receipts }: ReturnType<HistoryBlock["body"]>, percentiles: readonly number[]): bigint[] {
-  if (!block || !receipts) throw failed("receipts of this block are not available");
-  const baseFee = block.header.baseFeePerGas ?? 0n;
-  const paid = block.transactions
-    .map((transaction, i) => ({
-      // System transactions pay nothing, not even the base fee.
-      tip: transaction.isSystem ? 0n : effectiveGasPrice(transaction, block.header.baseFeePerGas) - baseFee,
-      gas: receipts[i]!.cumulativeGasUsed - (receipts[i - 1]?.cumulativeGasUsed ?? 0n),
-    }))
-    .sort((a, b) => ascending(a.tip, b.tip));
+function rewardsOf(block: IndexedBlock | undefined, percentiles: readonly number[]): bigint[] {
+  if (!block || (block.transactionCount > 0 && !block.receipt(0)))
+    throw failed("receipts of this block are not available");
+  const paid = gasByTip(block);
   if (paid.length === 0) return percentiles.map(() => 0n);
   let at = 0;
   let gas = paid[0]!.gas;
@@ -187,6 +191,19 @@ function rewardsOf({ block, receipts }: ReturnType<HistoryBlock["body"]>, percen
     while (gas < threshold && at < paid.length - 1) gas += paid[++at]!.gas;
     return paid[at]!.tip;
   });
+}
+
+/** In ascending order of tips. Blocks are mostly ordered by tip, so neighbours with the same one share an entry. */
+function gasByTip(block: IndexedBlock): readonly { tip: bigint; gas: bigint }[] {
+  const runs: { tip: bigint; gasBefore: bigint }[] = [];
+  for (let index = 0; index < block.transactionCount; index++) {
+    const tip = tipAt(block, index);
+    if (tip !== runs.at(-1)?.tip) runs.push({ tip, gasBefore: block.gasBefore(index) });
+  }
+  const total = block.gasBefore(block.transactionCount);
+  return runs
+    .map(({ tip, gasBefore }, i) => ({ tip, gas: (runs[i + 1]?.gasBefore ?? total) - gasBefore }))
+    .sort((a, b) => ascending(a.tip, b.tip));
 }
 
 function requirePercentiles(percentiles: readonly number[]): void {

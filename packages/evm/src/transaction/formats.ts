@@ -1,6 +1,6 @@
 /** The RLP layout of each transaction type, as a table of fields. */
 import { EvmError } from "../errors.ts";
-import { asRlpBytes, asRlpList, type Rlp, type RlpFields } from "../rlp/decode.ts";
+import { asRlpBytes, asRlpList, integerInList, type Rlp, type RlpFields } from "../rlp/decode.ts";
 import type { RlpInput } from "../rlp/encode.ts";
 import type { Address, Bytes, Executable, Hash } from "../types.ts";
 import { readAuthorization, writeAuthorization } from "./authorization.ts";
@@ -38,7 +38,9 @@ const chainId = integer("chainId");
 const nonce = integer("nonce", 8);
 const gasLimit = integer("gasLimit", 8);
 const value = integer("value");
-const dynamicFees = [integer("maxPriorityFeePerGas"), integer("maxFeePerGas")];
+const tipCap = integer("maxPriorityFeePerGas");
+const feeCap = integer("maxFeePerGas");
+const dynamicFees = [tipCap, feeCap];
 
 const gasPrice: Field = {
   write: ({ maxFeePerGas }) => maxFeePerGas,
@@ -119,3 +121,11 @@ export const formats: Readonly<Record<TransactionType, readonly Field[]>> = {
   ],
   4: [chainId, nonce, ...dynamicFees, gasLimit, requiredReceiver, value, data, accessList, authorizationList],
 };
+
+export type FeeCaps = Pick<TransactionFields, "maxFeePerGas" | "maxPriorityFeePerGas">;
+
+/** Reads only the fees of a valid transaction, whose list begins at `at`. */
+export function readFeeCaps(type: TransactionType, bytes: Bytes, at: number): FeeCaps {
+  const read = (field: Field) => integerInList(bytes, at, formats[type].indexOf(type < 2 ? gasPrice : field));
+  return { maxFeePerGas: read(feeCap), maxPriorityFeePerGas: read(tipCap) };
+}

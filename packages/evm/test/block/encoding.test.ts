@@ -133,6 +133,8 @@ describe("a block with receipts of all types", () => {
       // A stored transaction has its fields as getters.
       for (const [field, value] of Object.entries(transactions[index]))
         expect(indexed.transaction(index)[field], field).toEqual(value);
+      const { maxFeePerGas, maxPriorityFeePerGas } = transactions[index];
+      expect(indexed.feeCaps(index)).toMatchObject({ maxFeePerGas, maxPriorityFeePerGas });
       expect(indexed.receipt(index)).toEqual(receipts[index]);
       expect(indexed.gasBefore(index)).toBe(100n * BigInt(index));
       expect(indexed.logsBefore(index)).toBe(receipts.slice(0, index).flatMap(({ logs }) => logs).length);

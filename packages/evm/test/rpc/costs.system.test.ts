@@ -80,13 +80,15 @@ it("a search decodes only the receipts that may match", async () => {
   expect(decoded.mock.calls).toEqual([[9]]);
 });
 
-it("the fee history reads a block once for each list of percentiles", async () => {
-  const read = vi.spyOn(chain, "receipts");
+it("the fee history reads a block once for each list of percentiles, and decodes no transaction", async () => {
+  const read = vi.spyOn(chain, "indexedBlock");
+  const decoders = [vi.spyOn(chain, "block"), vi.spyOn(EncodedBlock.prototype, "transaction")];
   for (const percentiles of [[50], [10, 90], [50], [10, 90]])
     expect((await ask("eth_feeHistory", 1, "latest", percentiles)).reward).toEqual([
       percentiles.map(() => "0x3b9aca00"),
     ]);
   expect(read).toHaveBeenCalledTimes(2);
+  for (const decode of decoders) expect(decode).not.toHaveBeenCalled();
 });
 
 it("a tracer gets only the instructions that it names, and a loop of others still ends at the deadline", () => {
