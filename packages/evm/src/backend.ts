@@ -155,6 +155,15 @@ export interface Extension {
   readonly methods: readonly string[];
   /** Parameters and result are plain JSON values. Rejects with an error that has JSON-RPC's `code` and `message`. */
   call(method: string, parameters: readonly unknown[]): Promise<unknown>;
+  /** Used only by a server on the chain's own thread. */
+  readonly groupCommit?: GroupCommit;
+}
+
+/** Lets consecutive calls in a batch share one commit. Their methods must do all their work before they first wait. */
+export interface GroupCommit {
+  readonly methods: readonly string[];
+  /** Runs `calls`, and commits their changes. If it throws, they have all failed. */
+  run<T>(calls: () => T): T;
 }
 
 export type ChainEvent =

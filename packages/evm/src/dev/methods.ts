@@ -20,6 +20,7 @@ import {
 import { readDump } from "./load.ts";
 import type { DevelopmentNode } from "./node.ts";
 import { number, transactionWithBlockIndex, unsignedOfBits, word } from "./parameters.ts";
+import type { StateEditor } from "./state-editor.ts";
 
 const uint64 = unsignedOfBits(64n);
 const uint256 = unsignedOfBits(256n);
@@ -57,6 +58,21 @@ function compressed(dump: string): string {
   if (2 * packed.length <= maxAnswerBytes) return toHex(packed);
   throw new RpcError(codes.responseTooLarge, `the answer has more than ${maxAnswerBytes} bytes: use --dump-state`);
 }
+
+const stateEdits: readonly DevelopmentMethod[] = [
+  action(hardhatAndAnvil("setBalance"), [address, uint256], (node, account, balance) =>
+    node.setAccount(account, { balance }),
+  ),
+  action("anvil_addBalance", [address, uint256], (node, account, amount) => {
+    const sum = node.balance(account) + amount;
+    node.setAccount(account, { balance: sum < MAX_BALANCE ? sum : MAX_BALANCE });
+  }),
+  action(hardhatAndAnvil("setNonce"), [address, uint64], (node, account, nonce) => node.setAccount(account, { nonce })),
+  action(hardhatAndAnvil("setCode"), [address, bytes], (node, account, code) => node.setAccount(account, { code })),
+  action(hardhatAndAnvil("setStorageAt"), [address, word, word], (node, account, key, value) =>
+    node.setStorage(account, key, value),
+  ),
+];
 
 const methods: readonly DevelopmentMethod[] = [
   method("evm_snapshot anvil_snapshot", [], (node) => toQuantity(node.snapshot())),
@@ -107,18 +123,7 @@ const methods: readonly DevelopmentMethod[] = [
   action("anvil_setBlockTimestampInterval", [uint64], (node, seconds) => node.clock.setInterval(seconds)),
   action("anvil_removeBlockTimestampInterval", [], (node) => node.clock.setInterval(undefined)),
 
-  action(hardhatAndAnvil("setBalance"), [address, uint256], (node, account, balance) =>
-    node.setAccount(account, { balance }),
-  ),
-  action("anvil_addBalance", [address, uint256], (node, account, amount) => {
-    const sum = node.balance(account) + amount;
-    node.setAccount(account, { balance: sum < MAX_BALANCE ? sum : MAX_BALANCE });
-  }),
-  action(hardhatAndAnvil("setNonce"), [address, uint64], (node, account, nonce) => node.setAccount(account, { nonce })),
-  action(hardhatAndAnvil("setCode"), [address, bytes], (node, account, code) => node.setAccount(account, { code })),
-  action(hardhatAndAnvil("setStorageAt"), [address, word, word], (node, account, key, value) =>
-    node.setStorage(account, key, value),
-  ),
+  ...stateEdits,
 
   action(hardhatAndAnvil("impersonateAccount"), [address], (node, account) => node.impersonate(account)),
   action(hardhatAndAnvil("stopImpersonatingAccount"), [address], (node, account) => node.stopImpersonating(account)),
@@ -151,7 +156,8 @@ export const developmentMethodNames = methods.map(({ names }) => names);
 
 const byName = new Map(methods.flatMap((entry) => entry.names.map((name) => [name, entry] as const)));
 
-export const developmentMethods = (node: DevelopmentNode): Extension => ({
+export const developmentMethods = (node: DevelopmentNode, editor: StateEditor): Extension => ({
   methods: [...byName.keys()],
   call: async (name, parameters) => byName.get(name)?.run(node, parameters),
+  groupCommit: { methods: stateEdits.flatMap(({ names }) => names), run: (calls) => editor.inOneCommit(calls) },
 });

@@ -8,7 +8,6 @@ import type { BlockTemplate } from "../chain/build.ts";
 import type { Chain, ChainPosition } from "../chain/chain.ts";
 import type { NodeService } from "../chain/gateway.ts";
 import type { ChainNode } from "../chain/node.ts";
-import { EMPTY_CODE_HASH, keccak256 } from "../crypto/keccak.ts";
 import { sign } from "../crypto/signature.ts";
 import { MAX_TRANSACTION_GAS } from "../forks/rules.ts";
 import { PoolError } from "../pool/errors.ts";
@@ -18,7 +17,7 @@ import { failed, invalidParameters } from "../rpc/errors.ts";
 import { decodeTransaction, signTransaction, withSignature } from "../transaction/codec.ts";
 import { fakeSignature } from "../transaction/impersonation.ts";
 import type { Transaction } from "../transaction/transaction.ts";
-import type { Account, AccountChange, Address, Bytes, Hash } from "../types.ts";
+import type { Address, Bytes, Hash } from "../types.ts";
 import type { DevelopmentAccount } from "./accounts.ts";
 import { BlockClock, type ClockState } from "./clock.ts";
 import { dumpOf } from "./dump.ts";
@@ -27,6 +26,7 @@ import { changesOf, type Dump } from "./load.ts";
 import { developmentMethods } from "./methods.ts";
 import { Miner, type MiningMode } from "./miner.ts";
 import { Snapshots } from "./snapshots.ts";
+import { type AccountFields, StateEditor } from "./state-editor.ts";
 
 export interface DevelopmentOptions {
   readonly accounts: readonly DevelopmentAccount[];
@@ -59,6 +59,7 @@ export class DevelopmentNode {
   readonly #chain: Chain;
   readonly #keys: ReadonlyMap<string, DevelopmentAccount>;
   readonly #miner: Miner;
+  readonly #editor: StateEditor;
   readonly #snapshots = new Snapshots<Snapshot>();
   readonly #impersonated = new Set<string>();
   #isImpersonatingAll = false;
@@ -69,6 +70,7 @@ export class DevelopmentNode {
   constructor(node: ChainNode, { accounts, miningIntervalMs = 0, onError, now = seconds }: DevelopmentOptions) {
     this.#node = node;
     this.#chain = node.chain;
+    this.#editor = new StateEditor(node);
     this.#keys = new Map(accounts.map((account) => [toHex(account.address), account]));
     this.clock = new BlockClock(now);
     this.#miner = new Miner(
@@ -98,7 +100,7 @@ export class DevelopmentNode {
         send: (transaction) => this.#send(transaction),
         sign: async (address, digest) => this.#sign(address, digest),
       },
-      extension: developmentMethods(this),
+      extension: developmentMethods(this, this.#editor),
     };
   }
 
@@ -173,27 +175,15 @@ export class DevelopmentNode {
   // Accounts
 
   balance(address: Address): bigint {
-    return this.#account(address).balance;
+    return this.#editor.account(address).balance;
   }
 
-  setAccount(address: Address, { code, ...fields }: { balance?: bigint; nonce?: bigint; code?: Bytes }): void {
-    const codeHash = code && (code.length > 0 ? keccak256(code) : EMPTY_CODE_HASH);
-    const account = { ...this.#account(address), ...fields, ...(codeHash && { codeHash }) };
-    this.#change({ address, account, isStorageCleared: false, storage: [] }, code);
+  setAccount(address: Address, fields: AccountFields): void {
+    this.#editor.setAccount(address, fields);
   }
 
   setStorage(address: Address, key: Hash, value: Hash): void {
-    this.#change({ address, account: this.#account(address), isStorageCleared: false, storage: [{ key, value }] });
-  }
-
-  #account(address: Address): Account {
-    return this.#chain.state.account(address) ?? { nonce: 0n, balance: 0n, codeHash: EMPTY_CODE_HASH };
-  }
-
-  #change(change: AccountChange, code?: Bytes): void {
-    const codes = code && code.length > 0 ? [{ hash: keccak256(code), code }] : [];
-    this.#chain.changeState({ accounts: [change], codes });
-    this.#node.refresh([change.address]);
+    this.#editor.setStorage(address, key, value);
   }
 
   // Keys

@@ -57,11 +57,12 @@ export async function serveOnThisThread(
     height: newest.height,
   };
   const requestMemory = new RequestMemory(limits.backlogBytes / 2);
+  const groupCommit = backend.extension?.groupCommit;
   const open = (port: PortOptions | undefined) => {
     if (!port) return undefined;
     const names = port.api ?? options.api;
     const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, callStats);
-    return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { requestMemory }) });
+    return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { requestMemory, groupCommit }) });
   };
   const close = async () => {
     newest.close();

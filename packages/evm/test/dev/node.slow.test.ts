@@ -1,8 +1,10 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { fromHex, toHex } from "../../src/bytes/hex.ts";
 import type { Chain } from "../../src/chain/chain.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { DevelopmentNode } from "../../src/dev/node.ts";
+import { resolveLimits } from "../../src/rpc/limits.ts";
+import { createDispatch } from "../../src/rpc/server/dispatch.ts";
 import { withSignature } from "../../src/transaction/codec.ts";
 import { accounts, genesis, openTestChain, transfer } from "../chain/support.ts";
 
@@ -205,5 +207,45 @@ describe("a development chain", () => {
     expect(await call("anvil_reset", { forking: {} })).toBe(true);
     expect(chain.head.number).toBe(0n);
     await expect(call("anvil_reset", { forking: { jsonRpcUrl: "http://a.example" } })).rejects.toThrow("can't fork");
+  });
+});
+
+describe("consecutive changes of accounts in a batch", () => {
+  async function batch(...calls: [method: string, ...params: unknown[]][]) {
+    const { call, groupCommit } = node.service.extension!;
+    const dispatch = createDispatch((name, params) => call(name, params as unknown[]), resolveLimits(), {
+      groupCommit,
+    });
+    const requests = calls.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params }));
+    const answers = JSON.parse((await dispatch(Buffer.from(JSON.stringify(requests))))!);
+    return answers.map(({ result, error }) => result ?? error.code);
+  }
+
+  it("see each other, and share one commit before the next other call", async () => {
+    const commit = vi.spyOn(chain, "changeState");
+    const answers = await batch(
+      ["anvil_setBalance", bobHex, 5],
+      ["anvil_setStorageAt", bobHex, "0x0", "0x7"],
+      ["anvil_setNonce", "nobody", 1],
+      ["hardhat_setCode", bobHex, "0x5f"],
+      ["anvil_addBalance", bobHex, 1],
+      ["evm_snapshot"],
+      ["anvil_setBalance", bobHex, 9],
+      ["evm_revert", 1],
+    );
+    expect(answers).toEqual([true, true, -32602, true, true, "0x1", true, true]);
+    expect(commit).toHaveBeenCalledTimes(2);
+    const { balance, codeHash } = chain.state.account(bob!.address)!;
+    const slot = chain.state.storage(bob!.address, new Uint8Array(32))!;
+    expect([balance, toHex(chain.state.code(codeHash)), toHex(slot)]).toEqual([6n, "0x5f", "0x07"]);
+  });
+
+  it("all fail if their commit does", async () => {
+    const before = node.balance(bob!.address);
+    vi.spyOn(chain, "changeState").mockImplementationOnce(() => {
+      throw new RangeError("the disk is full");
+    });
+    const answers = await batch(["anvil_setBalance", bobHex, 5], ["anvil_addBalance", bobHex, 1], ["evm_snapshot"]);
+    expect([answers, node.balance(bob!.address)]).toEqual([[-32603, -32603, "0x1"], before]);
   });
 });

@@ -1,5 +1,6 @@
 /** Dispatches JSON-RPC 2.0 requests and batches to their methods, within limits on size and time. */
 import { setImmediate as turn } from "node:timers/promises";
+import type { GroupCommit } from "../../backend.ts";
 import { busy, codes, errorBody, RpcError } from "../errors.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RawJson } from "../raw-json.ts";
@@ -25,13 +26,14 @@ export type Dispatch<C> = (
 export interface DispatchOptions {
   /** Shared by all ports of a server. */
   readonly requestMemory?: RequestMemory;
+  readonly groupCommit?: GroupCommit | undefined;
   readonly now?: () => number;
 }
 
 export function createDispatch<C>(
   handle: Handler<C>,
   limits: DispatchLimits,
-  { requestMemory = new RequestMemory(128 << 20), now = () => performance.now() }: DispatchOptions = {},
+  { requestMemory = new RequestMemory(128 << 20), groupCommit, now = () => performance.now() }: DispatchOptions = {},
 ): Dispatch<C> {
   const answerOne = (value: unknown, client: C | undefined, isGone: () => boolean): ReturnType<Dispatch<C>> => {
     const request = readRequest(value);
@@ -48,6 +50,18 @@ export function createDispatch<C>(
       return result instanceof Promise ? result.then(succeed).catch(fail) : succeed(result);
     } catch (error) {
       return fail(error);
+    }
+  };
+
+  /** Answers the batch's request at `start`, and those after it that need not wait for its answer. */
+  const answerNext = (batch: readonly unknown[], start: number, client: C | undefined, isGone: () => boolean) => {
+    const grouped = groupCommit ? countCalls(batch, start, groupCommit.methods) : 0;
+    const requests = batch.slice(start, start + (grouped || countCalls(batch, start, CONCURRENT_METHODS) || 1));
+    const answerAll = () => requests.map((value) => answerOne(value, client, isGone));
+    try {
+      return groupCommit && grouped > 1 ? groupCommit.run(answerAll) : answerAll();
+    } catch (error) {
+      return requests.map((value) => errorsFor([value], error)[0]);
     }
   };
 
@@ -69,8 +83,7 @@ export function createDispatch<C>(
       if (isGone()) return undefined;
       if (now() > deadline) return batchText([...answers, ...errorsFor(batch.slice(i), timedOut)]);
       if (!hasRoom) return batchText([...answers, ...errorsFor(batch.slice(i), overloaded)]);
-      const concurrent = batch.slice(i, i + countConcurrent(batch, i));
-      for (const answer of await Promise.all(concurrent.map((value) => answerOne(value, client, isGone)))) {
+      for (const answer of await Promise.all(answerNext(batch, i, client, isGone))) {
         i++;
         if (answer === undefined) continue;
         size += answer.length;
@@ -112,16 +125,16 @@ export function createDispatch<C>(
   return dispatch;
 }
 
-/**
- * Counts how many requests from `start` on may run concurrently. Consecutive `eth_sendRawTransaction` calls may, since
- * they reach the pool in order anyway. Any other request must see the effects of the earlier ones.
- */
-function countConcurrent(batch: readonly unknown[], start: number): number {
+/** These calls reach the pool in order anyway. Any other request must see the effects of the earlier ones. */
+const CONCURRENT_METHODS = ["eth_sendRawTransaction"];
+
+/** Counts the consecutive calls of these methods from `start` on. */
+function countCalls(batch: readonly unknown[], start: number, methods: readonly string[]): number {
   let count = 0;
-  while (count < MAX_CONCURRENT && readRequest(batch[start + count])?.method === "eth_sendRawTransaction") count++;
-  return count || 1;
+  while (count < MAX_CONCURRENT && methods.includes(readRequest(batch[start + count])?.method ?? "")) count++;
+  return count;
 }
-/** The maximum number of transactions sent together: a few milliseconds of work, and one message to the chain. */
+/** The maximum number of calls made together: a few milliseconds of work, and one message to the chain. */
 const MAX_CONCURRENT = 100;
 
 const batchText = (answers: readonly string[]): string => `[${answers.join(",")}]`;
@@ -153,7 +166,7 @@ function refuseBatch(batch: readonly unknown[], reason: RpcError): string {
   return `[${errorText(id, errorBody(reason))}]`;
 }
 
-const errorsFor = (rest: readonly unknown[], reason: RpcError): string[] =>
+const errorsFor = (rest: readonly unknown[], reason: unknown): string[] =>
   rest
     .map(readRequest)
     .flatMap((request) => (request?.id === undefined ? [] : [errorText(request.id, errorBody(reason))]));
