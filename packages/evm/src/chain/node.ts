@@ -17,7 +17,7 @@ import { decodeTransaction } from "../transaction/codec.ts";
 import type { Transaction } from "../transaction/transaction.ts";
 import type { Address, Bytes, Hash } from "../types.ts";
 import type { BlockTemplate } from "./build.ts";
-import type { Candidate, Chain, HeadEvent } from "./chain.ts";
+import type { Candidate, Chain, ChainPosition, HeadEvent } from "./chain.ts";
 import type { NodeService } from "./gateway.ts";
 import { TimeThrottle } from "./time-throttle.ts";
 
@@ -47,6 +47,7 @@ export class ChainNode {
   readonly #listeners = new Set<(event: ChainEvent) => void>();
   #poolHead: PoolHead;
   #nextExpiry = 0;
+  #isDiscarding = false;
   readonly #throttle: TimeThrottle;
   readonly #hasBuildDeadline: boolean;
   #pendingCache: { readonly candidate: Candidate; readonly until: number; readonly count: number } | undefined;
@@ -162,6 +163,16 @@ export class ChainNode {
     return candidate;
   }
 
+  /** Like `Chain.rewind`, but the transactions of the undone blocks don't return to the pool. */
+  discardAfter(position: ChainPosition): void {
+    this.#isDiscarding = true;
+    try {
+      this.chain.rewind(position);
+    } finally {
+      this.#isDiscarding = false;
+    }
+  }
+
   /** Call this after changing the state outside of a block. */
   refresh(changed: readonly Address[]): void {
     this.pool.advance(this.#poolHead, changed);
@@ -172,7 +183,7 @@ export class ChainNode {
     this.#pendingCache = undefined;
     this.#poolHead = this.#nextPoolHead();
     this.pool.advance(this.#poolHead, changed);
-    for (const hash of event.disconnected.toReversed()) this.#reinject(hash);
+    if (!this.#isDiscarding) for (const hash of event.disconnected.toReversed()) this.#reinject(hash);
     if (this.#now() >= this.#nextExpiry) {
       this.pool.expire(this.#now());
       this.#nextExpiry = this.#now() + EXPIRY_EVERY_MS;

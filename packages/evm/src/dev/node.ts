@@ -320,8 +320,7 @@ export class DevelopmentNode {
   }
 
   #rewindTo(position: ChainPosition, waiting: readonly Transaction[]): void {
-    this.#chain.rewind(position);
-    // Also drop the transactions of the undone blocks, which were put back into the pool.
+    this.#node.discardAfter(position);
     this.dropAll();
     for (const transaction of waiting) this.#node.add(transaction, transaction.encoded.length);
   }

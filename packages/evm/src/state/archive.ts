@@ -78,8 +78,8 @@ export function pruneArchive(writer: RowWriter, archive: Archive, newest: number
   return { ...archive, oldest };
 }
 
-/** Drops the index once only `versions` remain. They stay readable without it. */
-export function endArchive(writer: RowWriter, versions: readonly Version[]): void {
-  for (const { sequence } of versions) writer.put(versionKey(sequence), undefined);
+/** Drops the index of the versions `oldest` to `newest`, which are all. Listed ones stay readable without it. */
+export function endArchive(writer: RowWriter, oldest: number, newest: number): void {
+  for (let sequence = oldest; sequence <= newest; sequence++) writer.put(versionKey(sequence), undefined);
   writer.clearIndex();
 }

@@ -150,11 +150,12 @@ export function openDisk({
   };
   const clear = (table: typeof rows | typeof index): void =>
     writeBehind ? writeBehind.clear(table) : table.clearSync();
-  const undoBuckets = (sequence: number) => {
-    const isInRange = (key: Buffer) => key.readUIntBE(0, 6) === sequence;
-    const stored = undoTable.range(undoBucketKey(sequence, 0), isInRange, readView());
-    return Array.from(writeBehind?.range(undoTable, stored, isInRange) ?? stored);
+  const undoBucketsIn = (first: number, last: number) => {
+    const isInRange = (key: Buffer) => key.readUIntBE(0, 6) >= first && key.readUIntBE(0, 6) <= last;
+    const stored = undoTable.range(undoBucketKey(first, 0), isInRange, readView());
+    return writeBehind?.range(undoTable, stored, isInRange) ?? stored;
   };
+  const undoBuckets = (sequence: number) => Array.from(undoBucketsIn(sequence, sequence));
 
   const writer: RowWriter = {
     get,
@@ -168,6 +169,13 @@ export function openDisk({
     getUndoData: (sequence) => undoBuckets(sequence).flatMap(({ value }) => [...unpackRows(value)]),
     deleteUndoData: (sequence) => {
       for (const { key } of undoBuckets(sequence)) write(undoTable, key, undefined);
+    },
+    takeAllUndoData: (after) => {
+      const oldest = new Map<RowKey, Bytes | undefined>();
+      for (const { value } of undoBucketsIn(after + 1, MAX_SEQUENCE))
+        for (const [key, row] of unpackRows(value)) if (!oldest.has(key)) oldest.set(key, row);
+      clear(undoTable);
+      return oldest;
     },
     setVersions: (versions, archive) => {
       // Saves decoding the row again. After a rollback the stored bytes differ, so this is not used then.

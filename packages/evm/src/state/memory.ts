@@ -33,6 +33,12 @@ export function openMemory(): RowStorage {
       rollbackSteps?.push(() => void (old && undoData.set(sequence, old)));
       undoData.delete(sequence);
     },
+    takeAllUndoData(after) {
+      const newestFirst = [...undoData.keys()].sort((a, b) => b - a);
+      const oldest = new Map(newestFirst.filter((sequence) => sequence > after).flatMap(writer.getUndoData));
+      for (const sequence of newestFirst) writer.deleteUndoData(sequence);
+      return oldest;
+    },
     setVersions(...next) {
       const old = { versions, archive };
       rollbackSteps?.push(() => {

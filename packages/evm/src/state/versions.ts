@@ -63,6 +63,8 @@ export interface RowWriter {
   putUndoData(sequence: number, rows: readonly UndoRow[]): void;
   getUndoData(sequence: number): readonly UndoRow[];
   deleteUndoData(sequence: number): void;
+  /** Removes the undo data of all versions. Returns the oldest value of each row among the versions `after` one. */
+  takeAllUndoData(after: number): Rows;
   setVersions(versions: readonly Version[], archive?: Archive): void;
   setIndexed(key: RowKey, sequence: number, isIndexed: boolean): void;
   clearIndex(): void;
@@ -187,7 +189,7 @@ function storeArchiveVersions(writer: RowWriter, versions: readonly Version[], a
   const isShort = archive.history <= MAX_UNINDEXED;
   const listed = versions.slice(isShort ? -archive.history - 1 : -LISTED_VERSIONS);
   const hasArchiveEnded = isShort && listed[0]?.sequence === archive.oldest;
-  if (hasArchiveEnded) endArchive(writer, listed);
+  if (hasArchiveEnded) endArchive(writer, archive.oldest, (listed.at(-1) as Version).sequence);
   writer.setVersions(listed, hasArchiveEnded ? undefined : archive);
 }
 
@@ -206,7 +208,9 @@ const NOTHING_KEPT: KeptVersions = { versions: [], archive: undefined };
 
 /** Restores the rows that the blocks after `last` replaced, newest first. Returns what remains. */
 function undoAfter(writer: RowWriter, { versions, archive }: KeptVersions, last: Version): KeptVersions {
-  for (let { sequence } = versions.at(-1) as Version; sequence > last.sequence; sequence--) {
+  const newest = (versions.at(-1) as Version).sequence;
+  if (archive?.oldest === last.sequence && newest > last.sequence) return undoAll(writer, archive, last, newest);
+  for (let sequence = newest; sequence > last.sequence; sequence--) {
     const undoData = writer.getUndoData(sequence);
     for (const [key, row] of undoData) writer.put(key, row);
     writer.deleteUndoData(sequence);
@@ -218,4 +222,11 @@ function undoAfter(writer: RowWriter, { versions, archive }: KeptVersions, last:
     versions: [...versions.filter(({ sequence }) => sequence < last.sequence), last],
     archive: archive && { ...archive, indexedAfter: Math.min(archive.indexedAfter, last.sequence) },
   };
+}
+
+/** Returns to an archive's oldest version, as `anvil_reset` does. No history remains, so it is not removed row by row. */
+function undoAll(writer: RowWriter, archive: Archive, oldest: Version, newest: number): KeptVersions {
+  for (const [key, row] of writer.takeAllUndoData(oldest.sequence)) writer.put(key, row);
+  endArchive(writer, oldest.sequence, newest);
+  return { versions: [oldest], archive: beginArchive(writer, [oldest], archive.history) };
 }

@@ -63,6 +63,23 @@ describe.each(["in memory", "on disk", "behind a queue"])("an archive %s", (wher
     expectFrom(store, 3);
   });
 
+  it("forgets all later states when it returns to its oldest one, and grows again", async () => {
+    const { backend, chain, storeWith, grow, expectFrom } = await open(7);
+    grow(storeWith(1), 4);
+    const store = storeWith(ALL);
+    grow(store, 3);
+    await store.flush();
+    grow(store, 2);
+    const undone = chain.splice(3);
+    store.rewind(chain[2].block);
+    expectFrom(store, 2);
+    expect(backend.archive).toEqual({ history: ALL, oldest: 2, indexedAfter: 2 });
+    backend.transact((writer) => expect([3, 6, 8].flatMap(writer.getUndoData)).toEqual([]));
+    grow(store, 3);
+    expectFrom(store, 2);
+    for (const { block } of undone) expect(store.find(block.hash)).toBeUndefined();
+  });
+
   it("reads its oldest state with as few look-ups as a recent one", async () => {
     const { backend, chain, storeWith, grow } = await open(2);
     const store = storeWith(ALL);
