@@ -95,7 +95,10 @@ export class StoredChain implements ChainReader {
   }
 
   draft(parent: Hash | StateDraft, changes: StateChanges): StateDraft {
-    return this.#states.draft(parent instanceof Draft ? parent : (this.stateRoot(parent as Hash) as Hash), changes);
+    return this.#states.draft(
+      parent instanceof Draft ? parent.compact() : (this.stateRoot(parent as Hash) as Hash),
+      changes,
+    );
   }
 
   /** Returns the root of the state on which the block's children build. */

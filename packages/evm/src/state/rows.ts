@@ -45,15 +45,15 @@ export const slotNodeKey = (account: string, path: string): RowKey => SLOT_NODE_
 /** A state with further changes on top. They are not written to the state below. */
 export class Overlay implements RowReader {
   readonly rows: Map<RowKey, Bytes | undefined>;
-  readonly #below: RowReader;
+  readonly below: RowReader;
 
   constructor(below: RowReader, rows = new Map<RowKey, Bytes | undefined>()) {
-    this.#below = below;
+    this.below = below;
     this.rows = rows;
   }
 
   get(key: RowKey): Bytes | undefined {
     const row = this.rows.get(key);
-    return row || this.rows.has(key) ? row : this.#below.get(key);
+    return row || this.rows.has(key) ? row : this.below.get(key);
   }
 }

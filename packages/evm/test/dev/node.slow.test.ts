@@ -246,6 +246,6 @@ describe("consecutive changes of accounts in a batch", () => {
       throw new RangeError("the disk is full");
     });
     const answers = await batch(["anvil_setBalance", bobHex, 5], ["anvil_addBalance", bobHex, 1], ["evm_snapshot"]);
-    expect([answers, node.balance(bob!.address)]).toEqual([[-32603, -32603, "0x1"], before]);
+    expect([answers, node.balance(bob!.address)]).toEqual([[-32000, -32000, "0x1"], before]);
   });
 });

@@ -9,6 +9,7 @@ import { resolveLimits } from "../../src/rpc/limits.ts";
 import { callMethod } from "../../src/rpc/methods/methods.ts";
 import { resultText } from "../../src/rpc/server/dispatch.ts";
 import { beginReplay, replayTransaction } from "../../src/rpc/trace/replay.ts";
+import { Overlay } from "../../src/state/rows.ts";
 import { accounts, genesis, openSharedNode, transfer } from "../chain/support.ts";
 import { ENDLESS } from "./heavy.ts";
 
@@ -63,6 +64,22 @@ it("the prestates of a block take linear time, and show the earlier transactions
   expect(post[toHex(to)].storage).toEqual({ [word(0)]: word(9), [word(9)]: word(9) });
 });
 
+it("a read after many drafts passes few of them, and each draft keeps its state", () => {
+  const account = node.chain.state.account(to);
+  const slot = (number: number) => fromHex(word(number));
+  const drafts = [chain.draft(node.chain.headHash, { accounts: [], codes: [] })];
+  for (let number = 1; number <= 64; number++) {
+    const change = { address: to, account, isStorageCleared: false, storage: [{ key: slot(number), value: slot(0) }] };
+    drafts.push(chain.draft(drafts.at(-1)!, { accounts: [change], codes: [] }));
+  }
+  expect(drafts.map(({ reader }) => reader.storage(to, slot(9))?.[0])).toEqual(
+    drafts.map((_, i) => (i < 9 ? 9 : undefined)),
+  );
+  const passed = vi.spyOn(Overlay.prototype, "get");
+  expect(drafts.at(-1)!.reader.storage(to, slot(99))?.[0]).toBe(99);
+  expect(passed.mock.calls.length).toBeLessThan(9);
+});
+
 it("a layer hides the slots of an account that was destroyed and created again", () => {
   const layer = new StateLayer(node.chain.state);
   const [first, second] = [fromHex(word(1)), fromHex(word(2))];
@@ -100,4 +117,11 @@ it("a tracer gets only the instructions that it names, and a loop of others stil
   const deadline = { shouldAbort, error: () => new RangeError("too late") as never };
   expect(() => caller.call(base, { data: fromHex(ENDLESS) }, { tracer, deadline })).toThrow("too late");
   expect(seen).toEqual([0x55, 0x55]);
+});
+
+it("the fee history weighs tips by their gas, in whatever order the block has them", async () => {
+  for (const [index, maxPriorityFeePerGas] of [7n, 7n, 3n, 9n, 7n].entries())
+    node.submit(transfer(sender, CALLS + 1 + index, { maxPriorityFeePerGas }).encoded);
+  const { reward } = await ask("eth_feeHistory", 1, "pending", [0, 20, 21, 80, 81, 100]);
+  expect(reward).toEqual([["0x3", "0x3", "0x7", "0x7", "0x9", "0x9"]]);
 });

@@ -52,9 +52,6 @@ function traceWholeBlock(context: Context, found: Located<Block>, config: TraceC
   return new RawJson(`[${traces.join(",")}]`);
 }
 
-/** A read passes through all drafts that lie on each other, so this many are replaced by one. */
-const MAX_STACKED_DRAFTS = 256;
-
 /** Returns the state's root after each transaction of a block. */
 function intermediateRoots(context: Context, blockHash: Hash): readonly string[] {
   const found = requireBlock(context, { hash: blockHash, requireCanonical: false });
@@ -62,14 +59,11 @@ function intermediateRoots(context: Context, blockHash: Hash): readonly string[]
   const replayer = { chain, machine: caller.machine, deadline: caller.deadline() };
   const layer = new StateLayer(parentState(context, found));
   beginReplay(replayer, layer, found.value);
-  let draft: StateDraft;
-  return found.value.transactions.map((transaction, index) => {
+  let draft: StateDraft | undefined;
+  return found.value.transactions.map((transaction) => {
     replayTransaction(replayer, transaction);
     const changes = takeChanges(replayer, layer, found.value);
-    draft =
-      index % MAX_STACKED_DRAFTS === 0
-        ? chain.draft(found.value.header.parentHash, layer.changes())
-        : chain.draft(draft, changes);
+    draft = chain.draft(draft ?? found.value.header.parentHash, changes);
     return toHex(draft.root);
   });
 }
