@@ -105,7 +105,7 @@ const CONVERSATIONS: Readonly<Record<string, string>> = {
     swapdb 0 x
     command info get|key config|get|x nosuch
     command list filterby pattern get
-    command list filterby pattern config|*re*
+    command list filterby pattern config|*re*t?*
     command list filterby module x`,
   users: `acl whoami
     acl users

@@ -39,7 +39,7 @@ describe.skipIf(isQuickRun)("the simulation detects the injected bug:", () => {
       new URL("./support/settings-sim.ts", import.meta.url),
       [{ file: `src/shards/settings/${name}.ts`, from, to }],
     );
-    await expect(simulate(broken.SettingsWorld, 100)).rejects.toThrow(finding);
+    await expect(simulate(broken.SettingsWorld, 20)).rejects.toThrow(finding);
   });
 });
 

@@ -96,6 +96,8 @@ export class SettingsWorld {
   #injectFault(shard: Shard): void {
     if (this.#random.chance(0.5)) shard.sync = undefined;
     else shard.isCutOff = true;
+    // `fired` is deleted only once, where the others can't hear of it, and they go on editing it.
+    if (!this.#wasFired) void this.#change(shard, "fired", undefined);
     this.#scheduler.after(this.#random.int(5000), () => {
       shard.isCutOff = false;
       if (!shard.sync) this.#elect(shard);
@@ -104,7 +106,7 @@ export class SettingsWorld {
 
   async #runClient(shard: Shard): Promise<void> {
     const name = this.#random.pick(["edited", "edited", "recreated", "recreated", "fired", "tenant"]);
-    const isDeletion = ["recreated", "fired"].includes(name) && this.#random.chance(0.25);
+    const isDeletion = name === "recreated" && this.#random.chance(0.25);
     const [rule, endedBefore] = [`r${this.#ruleCount++}`, [...this.#ended]];
     const isConfirmed = await this.#change(shard, name, isDeletion ? undefined : rule);
     if (name === "edited" && isConfirmed) this.#granted.push(rule);

@@ -13,7 +13,7 @@ export const DEFAULT_RULES_SETTING = "default-user-rules";
 /** What backups, restores, migrations, drills and `kvstore status` send as `default`, and the ways to undo a rule. */
 const NEEDED = `acl|setuser config|get config|reset archive snapshot replacement import failover status info clock ping
   cluster|layout cluster|progress client|pause client|unpause client|setname command|info
-  select dbsize get set mset del`.split(/\s+/);
+  select dbsize get set mset del scan type pexpiretime dump function|list`.split(/\s+/);
 const COMMAND_RULE = /^([+-].|allcommands$|nocommands$)/i;
 const ALREADY_TRUE = /^(|on|~\*|&\*|allkeys|allchannels|sanitize-payload)$/i;
 const MAX_RULES_BYTES = 16 * 1024;
