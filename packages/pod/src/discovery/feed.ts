@@ -30,6 +30,8 @@ const MAX_PEERS = 10_000;
 export interface FeedOptions {
   readonly clock?: PodClock;
   readonly logger?: Logger;
+  /** Called each time the source can't be read. */
+  readonly onFailure?: (error: unknown) => void;
 }
 
 /** Turns a source into a Discovery: sorts each set of peers, and notifies subscribers if it has changed. */
@@ -45,9 +47,10 @@ export class PeerFeed implements Discovery {
   #peersJson: string | undefined;
   #version = 0;
   #answeredAt = Number.NEGATIVE_INFINITY;
-  #isFailing = false;
+  /** The reason that was last logged, until the source answers again. */
+  #failure: string | undefined;
 
-  constructor(source: PeerSource, { clock = systemClock, logger = silentLogger }: FeedOptions = {}) {
+  constructor(source: PeerSource, { clock = systemClock, logger = silentLogger, onFailure }: FeedOptions = {}) {
     this.source = source.kind;
     this.#source = source;
     this.#clock = clock;
@@ -55,10 +58,15 @@ export class PeerFeed implements Discovery {
     this.#listeners = new Listeners(this.#logger);
     const report: PeerReporter = {
       peers: (peers) => this.#report(peers),
-      failed: (error, retryInMs) => this.#failed(error, retryInMs),
+      failed: (error, retryInMs) => {
+        if (this.#stopping.signal.aborted) return;
+        this.#failed(error, retryInMs);
+        onFailure?.(error);
+      },
     };
     this.#running = source.run(report, this.#stopping.signal).catch((error: unknown) => {
       this.#logger.error("discovery ended", { error });
+      onFailure?.(error);
     });
   }
 
@@ -105,8 +113,8 @@ export class PeerFeed implements Discovery {
   #report(peers: readonly Peer[]): void {
     if (this.#stopping.signal.aborted) return;
     this.#answeredAt = this.#clock.now();
-    if (this.#isFailing) this.#logger.info("discovery works again");
-    this.#isFailing = false;
+    if (this.#failure !== undefined) this.#logger.info("discovery works again");
+    this.#failure = undefined;
     const ordered = sortedById(peers);
     const text = JSON.stringify(ordered);
     if (text === this.#peersJson) return;
@@ -118,12 +126,13 @@ export class PeerFeed implements Discovery {
     this.#listeners.notify();
   }
 
-  /** Logs a failure only once per outage. */
+  /** Logs a failure once per outage, and for a file each new reason: somebody may be editing it. */
   #failed(error: unknown, retryInMs: number): void {
-    if (this.#isFailing || this.#stopping.signal.aborted) return;
-    this.#isFailing = true;
+    const reason = messageOf(error);
+    if (this.#failure !== undefined && (this.source !== "file" || reason === this.#failure)) return;
+    this.#failure = reason;
     this.#logger.warn("discovery can't reach its source; the last peers stand", {
-      reason: messageOf(error),
+      reason,
       retryInMs: Math.round(retryInMs),
     });
   }

@@ -3,8 +3,8 @@
  * write them to a file.
  */
 import { replaceFile } from "@coracle/base/files";
-import { clusterDomain, silentLogger } from "@coracle/pod";
-import { WhitewaterError } from "../errors.ts";
+import { clusterDomain, PodError, silentLogger } from "@coracle/pod";
+import { messageOf, WhitewaterError } from "../errors.ts";
 import { addressOf } from "../membership/pod-locations.ts";
 import { peerLines, startDiscovery } from "../node/peers.ts";
 import { print } from "./shared.ts";
@@ -26,21 +26,26 @@ export interface DiscoverOptions {
 
 /**
  * Rejects with `not-found` if there is no answer in time. If a file is to be written, it is written all the same: for
- * the first pod to start, "nobody" is the answer.
+ * the first pod to start, "nobody" is the answer. A peers file with a mistake is not: that rejects with `config`.
  */
 export async function printPeers(options: DiscoverOptions, isJson: boolean): Promise<void> {
   checkNumbers(options);
   const isWriting = options.write !== undefined && !isJson;
   if (isWriting) print(`Discovering peers via ${discoveryMethodOf(options)}...`);
-  const found = await discoverOnce(options);
+  const { found, failure } = await discoverOnce(options);
+  if (options.file && failure instanceof PodError) throw new WhitewaterError("config", failure.message);
   const peers = found?.peers ?? [];
   const list = { peers: peers.map(addressOf) };
   if (options.write !== undefined) await publish(options.write, `${JSON.stringify(list)}\n`);
-  if (isWriting) print("Discovered peers:");
-  if (isWriting || isJson) print(JSON.stringify(list));
+  if (isWriting) print(`Discovered peers:\n${JSON.stringify(list)}`);
+  else if (isJson) print(JSON.stringify(list));
   else print(found ? peerLines(found.source, peers) : "Peers: []");
-  if (!found && options.write === undefined)
-    throw new WhitewaterError("not-found", `Discovery had no answer within ${options.wait} s.`);
+  if (found) return;
+  const source = options.file || discoveryMethodOf(options);
+  const reason = failure === undefined ? "" : ` The last error from ${source}: ${messageOf(failure)}`;
+  const message = `Discovery had no answer within ${options.wait} s.${reason}`;
+  if (options.write === undefined) throw new WhitewaterError("not-found", message);
+  process.stderr.write(`${message}\n`);
 }
 
 function checkNumbers({ wait, port }: DiscoverOptions): void {
@@ -55,6 +60,10 @@ const discoveryMethodOf = ({ file, selector }: DiscoverOptions): string =>
   file ? "a file" : selector ? "the Kubernetes API" : "DNS";
 
 async function discoverOnce({ service, portName, namespace, selector, file, wait, port }: DiscoverOptions) {
+  let failure: unknown;
+  const onFailure = (error: unknown): void => {
+    failure = error;
+  };
   const discovery = startDiscovery(
     {
       serviceName: service,
@@ -67,6 +76,7 @@ async function discoverOnce({ service, portName, namespace, selector, file, wait
     },
     undefined,
     silentLogger,
+    { onFailure },
   );
   if (!discovery)
     throw new WhitewaterError(
@@ -75,8 +85,8 @@ async function discoverOnce({ service, portName, namespace, selector, file, wait
     );
   const timer = setTimeout(() => void discovery.stop(), Number(wait) * 1000);
   try {
-    for await (const peers of discovery) return { source: discovery.source, peers };
-    return undefined;
+    for await (const peers of discovery) return { found: { source: discovery.source, peers } };
+    return { failure };
   } finally {
     clearTimeout(timer);
     await discovery.stop();

@@ -1,6 +1,6 @@
 /** Starts peer discovery (by DNS, the Kubernetes API or a file) from the settings, and formats its result. */
 import type { KubeClient } from "@coracle/kube";
-import { type Discovery, discover, type Logger, type Peer } from "@coracle/pod";
+import { type DiscoverOptions, type Discovery, discover, type Logger, type Peer } from "@coracle/pod";
 import { addressOf } from "../membership/pod-locations.ts";
 import type { ServerSettings } from "./settings.ts";
 
@@ -14,7 +14,7 @@ export function startDiscovery(
   settings: DiscoverySettings,
   kube: KubeClient | undefined,
   logger: Logger,
-  onQuestion?: () => void,
+  hooks: Pick<DiscoverOptions, "onQuestion" | "onFailure">,
 ): Discovery | undefined {
   const { peersFile, labelSelector, serviceName, servicePortName, namespace, clusterDomain, port } = settings;
   const isSet = peersFile !== undefined || labelSelector !== undefined || (serviceName && servicePortName);
@@ -28,7 +28,7 @@ export function startDiscovery(
     NAMESPACE: namespace,
     CLUSTER_DOMAIN: clusterDomain,
   };
-  return discover({ env, port, logger, ...(kube && { kube }), ...(onQuestion && { onQuestion }) });
+  return discover({ env, port, logger, ...(kube && { kube }), ...hooks });
 }
 
 /** Peers from the Kubernetes API are printed one per line, and peers from DNS or a file as one list. */

@@ -84,3 +84,37 @@ describe("an election", () => {
     observer.cancel();
   });
 });
+
+describe.each(["Lock/Lock", "Election/Campaign"])("a caller that waits in %s", (method) => {
+  const EXPIRED = { code: 2, message: "mutex: session is expired" };
+  const revoke = (ID: string) => client.answer("Lease/LeaseRevoke", { ID });
+
+  async function join(name: string, id: string) {
+    const before = await keysBelow(name);
+    const call = client.begin(method, { name: bytes(name), lease: id });
+    await expect.poll(() => keysBelow(name)).toBe(before + 1);
+    return call;
+  }
+
+  it("does not win if its lease has ended", async () => {
+    const [name, first, second] = [`${method}-expired`, await lease(), await lease()];
+    await join(name, first);
+    const { outcome } = await join(name, second);
+    await revoke(second);
+    await revoke(first);
+    expect(await outcome).toMatchObject(EXPIRED);
+  });
+
+  it("does not win beside another if its key was deleted and created again", async () => {
+    const [name, first, second, third] = [`${method}-again`, await lease(), await lease(), await lease()];
+    await join(name, first);
+    const { outcome } = await join(name, second);
+    await join(name, third);
+    await server.kv.deleteRange({ key: `${name}/${BigInt(second).toString(16)}` });
+    const again = await join(name, second);
+    await revoke(first);
+    expect(await outcome).toMatchObject(EXPIRED);
+    expect(await keysBelow(name)).toBe(2);
+    again.cancel();
+  });
+});

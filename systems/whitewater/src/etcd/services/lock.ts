@@ -2,7 +2,6 @@
 
 import { lockRequest, lockResponse, unlockRequest, unlockResponse } from "../../proto/concurrency.ts";
 import { noBytes } from "../../proto/fields.ts";
-import { refuse } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
 import { type Service, service, unary } from "../grpc.ts";
 import { joinQueue, waitUntilFirst } from "./queue.ts";
@@ -12,11 +11,8 @@ export const lockMethods = ({ kv, header }: EtcdContext): Service =>
     Lock: unary(lockRequest, lockResponse, async ({ name, lease }, _, call) => {
       const signal = call.signal();
       const entry = await joinQueue(kv, name, lease, noBytes);
-      await waitUntilFirst(kv, name, entry, signal);
-      // The lease may have expired during the wait, and the key with it.
-      const { kvs, header: storeHeader } = await kv.range({ key: entry.key }, signal);
-      if (kvs.length === 0) throw refuse("session-expired");
-      return { header: header(storeHeader.revision), key: entry.key };
+      const revision = await waitUntilFirst(kv, name, entry, signal);
+      return { header: header(revision), key: entry.key };
     }),
     Unlock: unary(unlockRequest, unlockResponse, async ({ key }) => {
       const { header: storeHeader } = await kv.deleteRange({ key });

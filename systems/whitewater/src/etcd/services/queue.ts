@@ -45,26 +45,33 @@ export async function joinQueue(
   return { key, lease, header, revision: existing?.createRevision ?? header.revision, ...(existing && { existing }) };
 }
 
-/** Resolves once there is no older key. If the caller stops waiting, it leaves the queue. */
+/**
+ * Resolves with a revision at which the entry was the oldest. If the caller stops waiting, it leaves the queue.
+ * Rejects with `session-expired` if the entry is gone by then, because its lease ended or its key was deleted.
+ */
 export async function waitUntilFirst(
   kv: Kv,
   name: string,
-  { key, revision }: QueueEntry,
+  { key, revision, lease }: QueueEntry,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<number> {
   const olderKeys = { ...prefixRange(prefixOf(name)), ...newestFirst, maxCreateRevision: revision - 1 };
   try {
     for (;;) {
       const { kvs, header } = await kv.range(olderKeys, signal);
       const predecessor = kvs[0];
-      if (predecessor === undefined) return;
+      if (predecessor === undefined) break;
       await waitForEvent(kv, predecessor.key, "", header.revision + 1, signal, ({ type }) => type === "delete");
     }
   } catch (error) {
     // If this fails, the key disappears with its lease.
-    await kv.deleteRange({ key }).catch(() => undefined);
+    await changeIfOwner(kv, { key, rev: revision, lease }).catch(() => undefined);
     throw error;
   }
+  const { kvs, header } = await kv.range({ key }, signal);
+  // A key that was created again stands at the end of the queue.
+  if (kvs[0]?.createRevision !== revision) throw refuse("session-expired");
+  return header.revision;
 }
 
 /** Returns the first key in the queue. */
