@@ -42,3 +42,5 @@ data:
   # MEMBERS_PER_SHARD: "3"
   # Gives each shard a StatefulSet, so that its members are spread over nodes and zones. Final once there are shards.
   # STATEFULSET_PER_SHARD: "true"
+  # Tells cluster clients the pods' names, which stay when all pods are replaced at once. Read at start.
+  # CLUSTER_PREFERRED_ENDPOINT_TYPE: "hostname"

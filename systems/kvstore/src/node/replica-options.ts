@@ -23,6 +23,8 @@ export interface ReplicaOptions {
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */
   readonly locate?: Locate;
+  /** How long a former primary holds refused commands, to redirect them to the next one. Default 1 s. */
+  readonly successorWaitMs?: number;
   /** With it, the ports for clients outside the cluster are opened. */
   readonly externalAddress?: ExternalAddress | undefined;
   /** With it, the data is scrubbed and compared in the background, and its state is served there. */

@@ -14,16 +14,11 @@ import { watchClock } from "./clock-watch.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
 import { guardMember, monitorData, openData } from "./member-data.ts";
 import { limitsOf, maxCommandBytesOf, NO_PEERS, type ReplicaOptions } from "./replica-options.ts";
+import { RoleHistory } from "./role-history.ts";
 import type { Replica } from "./running-replica.ts";
 import { startSentinel } from "./sentinel.ts";
 import type { ShardBackend } from "./sharding/move-blockers.ts";
 import { MemberShards } from "./sharding/shard-member.ts";
-
-/**
- * How long after a change of the primary a Service may still send its clients to another member. Kubernetes takes
- * seconds to update it on a busy cluster, and a Lease may have to end first.
- */
-const SETTLING_MS = 30_000;
 
 /**
  * Resolves once the member accepts connections as a replica. After that, the election may make it the primary. With
@@ -41,7 +36,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
   const closers: (() => Promise<void> | void)[] = [() => guard.stop()];
   /** Whether connected clients regard this member as the primary. On losing that role, it closes their connections. */
   let isServingAsPrimary = false;
-  let logChangedAt = performance.now();
+  const roles = new RoleHistory(options.id, options.successorWaitMs);
   try {
     const gate = openTlsTerminator(settings, logger);
     closers.push(() => gate?.certificate.stop());
@@ -70,11 +65,19 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         },
         maxStalenessMs: settings.maxStalenessMs,
         get isSettling() {
-          return performance.now() - logChangedAt < SETTLING_MS;
+          return roles.isSettling;
         },
+        get mayBeTakenForPrimary() {
+          return roles.mayBeTakenForPrimary;
+        },
+        get successor() {
+          return roles.successor;
+        },
+        announcesHostnames: settings.clusterPreferredEndpointType === "hostname",
         firstLoad: options.firstLoad,
         clientAddress: options.clientAddress,
         externalAddress: (id) => options.externalAddress?.(id, "client"),
+        loopbackAddress: (id) => options.locate?.(id, "client", { address: "127.0.0.1", reachedHost: host }),
         onDamage: (damage) => guard.onDamage(damage),
         dataProblem: () => guard.problem(),
       },
@@ -101,10 +104,12 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     closers.push(
       () => server.stop(),
       () => sentinel?.stop(),
-      log.subscribe(({ role }) => {
-        logChangedAt = performance.now();
+      () => roles.stopWaiting(),
+      log.subscribe(({ role, primary }) => {
+        roles.record({ role, primary });
         const isPrimary = role === "primary";
         if (isServingAsPrimary && !isPrimary) server.retireClients();
+        if (!isServingAsPrimary && isPrimary) server.retireReplicaClients();
         isServingAsPrimary = isPrimary;
       }),
       // A check may be waiting for a replica, which must not delay the handover.

@@ -42,6 +42,11 @@ export const SETTINGS = {
     help: "file with the number of shards; it may be created and changed while the server runs",
   }),
   membersPerShardFile: setting.string({ help: "file with the number of members of each shard (default 3)" }),
+  clusterPreferredEndpointType: setting.oneOf({
+    help: "with shards, how members are announced to clients without TLS: by their pods' addresses (ip), or by names that outlast the pods (hostname)",
+    values: ["ip", "hostname"],
+    default: "ip",
+  }),
   leaseName: setting.string({ help: "name of the Lease that decides who is primary", default: "kvstore-leader" }),
   leaseTtlSeconds: setting.integer({ help: "duration of the Lease in seconds", default: 15, min: 1, max: 3600 }),
   readFromReplica: setting.oneOf({

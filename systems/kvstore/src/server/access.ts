@@ -36,6 +36,8 @@ export const PROTECTED_MODE = new ReplyError(
   "DENIED kvstore is running in protected mode: without a password, it serves neither public addresses nor its external ports. Set a password, or add a public address to TRUSTED_NETWORKS",
 );
 
+export const NO_PRIMARY = new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again");
+
 const MAX_BUFFER_FILL = 0.5;
 
 /** Why a write is refused here now; undefined when it is accepted. */
@@ -133,9 +135,7 @@ export function checkPrimary(backend: Backend): ReplyError | undefined {
 
 export function redirectToPrimary(backend: Backend, primary: string | undefined): ReplyError {
   const address = primary === undefined ? undefined : backend.clientAddress(primary);
-  return address === undefined
-    ? new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again")
-    : new ReplyError(`MOVED 0 ${address}`);
+  return address === undefined ? NO_PRIMARY : new ReplyError(`MOVED 0 ${address}`);
 }
 
 /** If the error is of damaged data: tells the member, and returns the client's error. */

@@ -28,10 +28,18 @@ export interface Backend {
   readonly maxStalenessMs: number;
   /** Whether a failover or restart was so recent that the Kubernetes Service may still route writers here. */
   readonly isSettling: boolean;
+  /** Whether this member was the primary so recently, or may have been before its start, that the Service may say so. */
+  readonly mayBeTakenForPrimary?: boolean;
+  /** Set for a moment after this member was the primary. Resolves once the next one is known, or is late. */
+  readonly successor?: Promise<void> | undefined;
+  /** In cluster mode: whether clients without TLS are told the members' stable names too. */
+  readonly announcesHostnames?: boolean;
   /** Where clients reach a member: `host:port` by its stable name. */
   clientAddress(id: string): string | undefined;
   /** Where clients outside the cluster reach it, if they do. */
   externalAddress?(id: string): Endpoint | undefined;
+  /** Where clients that come from 127.0.0.1 reach it. Beside the embedded cluster, they can't resolve its name. */
+  loopbackAddress?(id: string): Endpoint | undefined;
   /** Called when a command has met damaged data, on whichever thread. */
   onDamage?(damage: Damage): void;
   /** What is known to be wrong with this member's data. */

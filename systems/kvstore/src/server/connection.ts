@@ -28,7 +28,7 @@ import { MixedGroups } from "./mixed-groups.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import type { Call, OnReplies } from "./session/call.ts";
 import { MixedPipeline } from "./session/mixed-pipeline.ts";
-import { shouldDisconnectInstead, withExternalAddress } from "./session/read-access.ts";
+import { disconnectFor, redirectionFor } from "./session/redirects.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { DROPPED, drained, writePieces } from "./sockets.ts";
@@ -115,10 +115,6 @@ export class Connection {
     this.#socket.end();
   }
 
-  /**
-   * Clients that do not understand MOVED would ask the same member for ever. After a disconnect they connect again and
-   * so reach the primary. In cluster mode, all clients understand it.
-   */
   #retireSoon(): void {
     this.#retireTimer ??= setTimeout(() => this.retire(), CLOSE_TIMEOUT_MS).unref();
   }
@@ -284,12 +280,13 @@ export class Connection {
     for (let i = 0; i < replies.length; i++) {
       let reply = replies[i] ?? null;
       if (reply instanceof ReplyError) {
-        if (shouldDisconnectInstead(this.session, reply)) {
+        const disconnect = disconnectFor(this.session, reply, calls[i] as Call);
+        if (disconnect === "instead") {
           this.session.isEnding = true;
           return;
         }
-        if (reply.message.startsWith("MOVED ") && !this.session.server.router?.isOn) this.#retireSoon();
-        if (this.session.origin.isExternal) reply = withExternalAddress(this.session, reply);
+        if (disconnect === "after") this.#retireSoon();
+        reply = redirectionFor(this.session, reply);
       }
       // A CLIENT REPLY command is always the last one of its group.
       if (i === calls.length - 1)

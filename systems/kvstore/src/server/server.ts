@@ -43,6 +43,7 @@ import { LookupCounter } from "./session/lookup-counter.ts";
 import { Monitors } from "./session/monitors.ts";
 import { parametersOf, type StartupParameters } from "./session/parameters.ts";
 import { ClientPause } from "./session/pause.ts";
+import { survivesDemotion } from "./session/redirects.ts";
 import { disconnectRevoked } from "./session/revoked.ts";
 import { Router } from "./session/router.ts";
 import { Session, stopMessages } from "./session/session.ts";
@@ -110,8 +111,10 @@ export interface KvServer {
   readonly isHolding: boolean;
   /** Sets the store's time back to the clock, as CLOCK RESET does. */
   rewind(): Promise<number | ReplyError>;
-  /** Closes every connection once its received requests are answered. Call this on losing the primary role. */
+  /** Closes connections once their requests are answered, unless they follow REDIRECT. Call this on a demotion. */
   retireClients(): void;
+  /** The same for clients that would go on taking this member for a replica. Call this on a promotion. */
+  retireReplicaClients(): void;
   /** Stops accepting clients, and waits at most `drainMs` before it disconnects the remaining ones. Idempotent. */
   stop(drainMs?: number): Promise<void>;
 }
@@ -157,11 +160,12 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
-    for (const session of connections.keys()) session.isDemoted = true;
+    const retiring = [...connections.values()].filter(({ session }) => !survivesDemotion(session));
+    for (const { session } of retiring) session.isDemoted = true;
     context.longScript.stop(NOT_PRIMARY);
     context.waiters.endAll(UNBLOCKED);
     context.pause.end();
-    for (const connection of connections.values()) connection.retire();
+    for (const connection of retiring) connection.retire();
   };
   const splitter = new StringSplitter(options.backend, context.proposer, () => !!stopped || context.pause.isOn);
   if (context.maySplitStrings) {
@@ -191,6 +195,9 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     },
     rewind: () => rewindStore(context),
     retireClients,
+    retireReplicaClients: () => {
+      for (const [{ client }, connection] of connections) if (client.endsAtPromotion) connection.retire();
+    },
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
       context.counterRates.stop();
       context.settings.stop();
@@ -379,6 +386,7 @@ async function stop(
 ): Promise<void> {
   const closed = listeners.close();
   retireClients();
+  for (const connection of connections.values()) connection.retire();
   const drainTimer = setTimeout(() => {
     for (const connection of connections.values()) connection.destroy();
   }, drainMs);

@@ -130,7 +130,7 @@ export const WITHOUT_KEYS = [
   ...`unsubscribe punsubscribe sunsubscribe ping echo select auth hello reset quit info lastsave role wait waitaof failover
   time status asking readonly readwrite`.split(/\s+/),
   ...of("acl", "whoami cat genpass load save"),
-  ...of("client", "id getname setname setinfo info reply pause unpause no-evict no-touch caching getredir"),
+  ...of("client", "id getname setname setinfo capa info reply pause unpause no-evict no-touch caching getredir"),
   ...of(
     "cluster",
     `keyslot myid myshardid addslots addslotsrange delslots delslotsrange flushslots setslot forget meet

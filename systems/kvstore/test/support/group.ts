@@ -90,6 +90,7 @@ export class Group implements AsyncDisposable {
         return port === undefined ? undefined : { host: HOST, port };
       },
       timing: { bootstrapWaitMs: 200 },
+      successorWaitMs: this.leaseMs,
     });
     const suspended = (ms: number): void => {
       suspendedMs += ms;

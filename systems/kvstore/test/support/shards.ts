@@ -124,7 +124,7 @@ const describe = ({ members }: Group, shard: number): ShardGroup => ({
   members: members.map((member) => ({
     id: member.id,
     client: { host: HOST, port: member.replica.server.port },
-    hostname: undefined,
+    hostname: `${member.id}.invalid`,
     bus: { host: HOST, port: shardsOf(member).busPort },
     isReady: true,
   })),

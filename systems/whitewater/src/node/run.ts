@@ -145,7 +145,9 @@ class Server {
     const metrics = registerMetrics(health.metrics);
     const kube = await this.#kube();
     const discoveryKube = this.#settings.labelSelector === undefined ? undefined : kube;
-    const discovery = startDiscovery(this.#settings, discoveryKube, logger, { onQuestion: () => metrics.countDnsQuery() });
+    const discovery = startDiscovery(this.#settings, discoveryKube, logger, {
+      onQuestion: () => metrics.countDnsQuery(),
+    });
     const source = discovery ?? NO_DISCOVERY;
     if (discovery) void announcePeers(discovery);
     if (discoveryKube && self.set !== undefined)

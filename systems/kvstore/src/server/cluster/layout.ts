@@ -69,8 +69,8 @@ export function primaryOf(shards: Shards, session: ClientSession, shard: number)
 }
 
 /**
- * A client with TLS is told the stable name, which a certificate can have. The exception is a program that runs beside
- * the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names.
+ * A client with TLS is told the stable name, which a certificate can have, and so are all if the settings say so. The
+ * exception is a program beside the embedded cluster, in no pod: it comes from 127.0.0.1, and can't resolve those names.
  *
  * Each client learns only one name of a member. Lettuce and GLIDE prefer `hostname` to the address, and would then not
  * recognize the target of a MOVED.
@@ -78,7 +78,8 @@ export function primaryOf(shards: Shards, session: ClientSession, shard: number)
 function withAnnouncedAddress(member: ShardMember, session: ClientSession): ShardMember {
   const { id, client, hostname } = member;
   const external = session.origin.isExternal ? session.server.backend.externalAddress?.(id) : undefined;
-  if (external || !session.isEncrypted || hostname === undefined || session.address.startsWith("127.0.0.1:"))
+  const isByName = session.isEncrypted || session.server.backend.announcesHostnames;
+  if (external || !isByName || hostname === undefined || session.address.startsWith("127.0.0.1:"))
     return { ...member, client: external ?? client, hostname: undefined };
   return { ...member, client: { host: hostname, port: client.port } };
 }

@@ -33,6 +33,12 @@ function setInfo(session: Session, args: Args): Reply {
   return refusal ?? OK;
 }
 
+/** CLIENT CAPA capability ...: as in Valkey, unknown ones are no error, so that newer clients can connect. */
+function setCapabilities({ client }: Session, args: Args): Reply {
+  client.followsRedirects ||= args.some((word) => keyword(word) === "REDIRECT");
+  return OK;
+}
+
 type Filter = (session: Session) => boolean;
 
 const CLIENT_TYPES = new Set(["normal", "master", "slave", "replica", "pubsub"]);
@@ -174,6 +180,7 @@ const CLIENT: Subcommands<(session: Session, args: Args) => Reply> = {
   GETNAME: { arity: 2, run: ({ name }) => (name === "" ? null : name) },
   SETNAME: { arity: 3, run: (session, args) => setName(session, at(args, 1)) },
   SETINFO: { arity: 4, run: setInfo },
+  CAPA: { arity: -3, run: withFewArguments(setCapabilities) },
   INFO: { arity: 2, run: (session) => new VerbatimString(clientLine(session)) },
   LIST: { arity: -2, flags: ["admin"], run: list },
   KILL: { arity: -3, flags: ["admin"], run: withFewArguments(kill) },

@@ -138,22 +138,27 @@ const command = (definition: Omit<SessionCommand, "kind" | "run">, run: Handler)
   },
 });
 
-const connectionCommand = (name: string, summary: string, run: Handler): SessionCommand =>
-  command({ name, arity: 1, group: "connection", flags: ["fast"], summary }, run);
+const CONNECTION_COMMAND = { arity: 1, group: "connection", flags: ["fast"] } as const;
 
-const setReadonly =
-  (isReadonly: boolean): Handler =>
-  ({ client }) => {
-    client.isReadonly = isReadonly;
+/** Without shards, these matter only after CLIENT CAPA redirect. */
+const readModeCommand = (name: "readonly" | "readwrite", summary: string): SessionCommand => ({
+  ...CONNECTION_COMMAND,
+  kind: "session",
+  name,
+  summary,
+  run: ({ client, server }) => {
+    if (!activeShards(server.backend) && !client.followsRedirects) return NO_CLUSTER;
+    client.isReadonly = name === "readonly";
     return OK;
-  };
+  },
+});
 
 export const CLUSTER_COMMANDS: readonly SessionCommand[] = [
   command(
     { name: "cluster", arity: -2, summary: "Tells about shards and slots.", subcommands, asRead: () => SLOT_WALK },
     (session, args, shards) => subcommands[keyword(args[0])]?.run(session, args, shards) ?? null,
   ),
-  connectionCommand("asking", "Does nothing, since no reply is ever ASK.", () => OK),
-  connectionCommand("readonly", "Lets a replica answer this connection's reads.", setReadonly(true)),
-  connectionCommand("readwrite", "Ends READONLY.", setReadonly(false)),
+  command({ ...CONNECTION_COMMAND, name: "asking", summary: "Does nothing, since no reply is ever ASK." }, () => OK),
+  readModeCommand("readonly", "Lets a replica answer this connection's reads."),
+  readModeCommand("readwrite", "Ends READONLY."),
 ];

@@ -10,12 +10,20 @@ import { splitAddress } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import { LOADING } from "../session/read-access.ts";
+import { onRoleAsked } from "../session/redirects.ts";
 import type { Session } from "../session/session.ts";
 import { containerCommand } from "./container.ts";
 import { WAIT_COMMANDS } from "./wait.ts";
 
+function info(session: Session, args: Args): Reply {
+  const sections = args.map((arg) => arg.toString().toLowerCase());
+  if (sections.includes("replication")) onRoleAsked(session);
+  return new VerbatimString(infoText(session, sections));
+}
+
 /** In Redis' format: `["master", offset, replicas]` or `["slave", host, port, state, offset]`. */
 function role(session: Session): Reply {
+  onRoleAsked(session);
   const clientAddress = (id: string) => session.addressOf(id);
   const status = session.server.backend.log.status();
   if (status.role === "primary") return ["master", status.last.index, describeReplicas(status, clientAddress)];
@@ -88,13 +96,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
     arity: -1,
     flags: ["@dangerous"],
     summary: "Tells about the server, in sections.",
-    run: (session, args) =>
-      new VerbatimString(
-        infoText(
-          session,
-          args.map((arg) => arg.toString().toLowerCase()),
-        ),
-      ),
+    run: info,
   }),
   sessionCommand({
     name: "lastsave",

@@ -13,6 +13,12 @@ export class ClientState {
   isNoEvict = false;
   /** Whether the client has sent READONLY, and so accepts the data of a replica. */
   isReadonly = false;
+  /** Set by CLIENT CAPA redirect. As in Valkey, RESET leaves it. */
+  followsRedirects = false;
+  /** Whether the client knows that this member is a replica, and has not come here by mistake (redirects.ts). */
+  hasChosenReplica = false;
+  /** The disconnect makes it ask for the role again. StackExchange.Redis would otherwise ask up to a minute later. */
+  endsAtPromotion = false;
   /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */
   isNoTouch = false;
   /** Whether the client has sent IMPORT READ, and so accepts half a copy. */

@@ -12,6 +12,7 @@ import { primaryOf, servedRanges } from "../cluster/layout.ts";
 import { abortError, isFrozen, isWrongSlot, wrongSlotReply } from "../cluster/wrong-slot.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { mayWrite } from "./may-write.ts";
+import { nameSuccessor, TO_PRIMARY } from "./redirects.ts";
 import type { Session } from "./session.ts";
 import type { QueuedCommand } from "./transaction.ts";
 
@@ -19,8 +20,6 @@ type CommandCall = Exclude<Call, { kind: "reply" }>;
 
 const NOT_SERVED = new ReplyError("CLUSTERDOWN Hash slot not served");
 const HANDOVER_TIMED_OUT = new ReplyError("TRYAGAIN a handover between two shards has not ended; nothing was done");
-/** The prefix of the redirections from access.ts, which knows nothing of slots and always names slot 0. */
-const TO_PRIMARY = "MOVED 0 ";
 
 export class Router {
   readonly #shards: Shards;
@@ -61,7 +60,9 @@ export class Router {
     session.run(kind, routed, (replies) => {
       const corrected = (reply: Reply, i: number): Reply =>
         routed[i]?.kind === "reply" ? reply : this.#correctRedirect(session, reply, slots[i]);
-      answer(replies.some(isError) ? replies.map(corrected) : replies);
+      if (replies.some(isError))
+        nameSuccessor(session.server.backend, replies, (named) => answer(named.map(corrected)));
+      else answer(replies);
     });
   }
 

@@ -25,6 +25,7 @@ import { ClientState } from "./client-state.ts";
 import type { ServerContext } from "./context.ts";
 import { NO_ROOM } from "./eviction.ts";
 import { answerReads, replyOf } from "./reads.ts";
+import { nameSuccessor } from "./redirects.ts";
 import type { Unconfirmed } from "./setting-changes.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -162,6 +163,8 @@ export class Session {
         if (!this.isClosed) this.execute(kind, calls, onReplies);
       });
     } else if (router?.isOn) router.execute(this, kind, calls, onReplies);
+    else if (this.client.followsRedirects)
+      this.run(kind, calls, (replies) => nameSuccessor(this.server.backend, replies, onReplies));
     else this.run(kind, calls, onReplies);
   }
 
