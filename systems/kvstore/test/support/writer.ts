@@ -68,8 +68,9 @@ export class Writer {
     this.#successesInRow = 0;
     await poll(
       () => ({ name: this.name, lastError: this.#errors.at(-1), stderr: this.#stderr }),
-      () => this.#successesInRow >= 2 * this.#keys.length,
+      () => this.#successesInRow >= 2 * this.#keys.length || this.#child.exitCode !== null,
     );
+    if (this.#child.exitCode !== null) throw new TypeError(`${this.name} has ended: ${this.#stderr}`);
   }
 
   /** Compares the lists with what was acknowledged. Doubled writes and errors count since the last call. */
