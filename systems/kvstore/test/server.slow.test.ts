@@ -86,7 +86,8 @@ describe("pipelines", () => {
     // On a busy machine, the scripts behind the first would otherwise be refused with BUSY.
     await send(resp("CONFIG", "SET", "busy-reply-threshold", "100000"));
     expect(await send(Buffer.concat(Array(4).fill(many)))).toBe(`${"$-1\r\n".repeat(4)}+OK\r\n`);
-    expect(solo.log.entries).toBe(14);
+    // CONFIG SET has an entry too.
+    expect(solo.log.entries).toBe(15);
   });
 
   it("are answered in full when the client half-closes the connection", async () => {
