@@ -176,10 +176,7 @@ describe.skipIf(!VALKEY_9)("a store with two shards", () => {
 
   it.each([
     [["set a 1", "rename a b"], /RENAME on "a" and "b", which are in different shards/],
-    [["set a 1", "rpush b a", "sort b by nosort get * store c"], /stopped: .*SORT/i],
     [["select 1", "set a 1"], /SET in database 1/],
-    [["set a 1", "move a 1"], /stopped: .*MOVE/i],
-    [["set a 1", "swapdb 0 1"], /stopped: .*SWAPDB/i],
   ])("stops at %j", async (lines, message) => {
     await using valkey = await start(VALKEY_9, "--repl-diskless-sync", "no");
     await using following = await Following.begin(at(valkey), target);

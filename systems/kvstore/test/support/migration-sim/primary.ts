@@ -81,9 +81,9 @@ export class Primary {
   }
 
   /** The links to the former primary stay open, and still deliver what its successor lacks. */
-  failOver(lostCommands: number): void {
+  failOver(successorOffset = this.#last.offset): void {
     const replid = this.#replid;
-    this.#branch(this.#entries.slice(0, Math.max(this.#replicated, this.#entries.length - lostCommands)));
+    this.#branch(this.#entries.filter(({ offset }, i) => i < this.#replicated || offset <= successorOffset));
     this.#fork = { replid, offset: this.#last.offset };
     this.#backlogStart = Math.min(this.#backlogStart, this.#last.offset);
     this.port++;

@@ -103,16 +103,17 @@ export class FollowerProcess {
     };
   }
 
-  /** A request arrives even if its sender has died meanwhile. If the reply is lost, it is sent again. */
+  /** A request may arrive even if its sender has died meanwhile. If the reply is lost, it is sent again. */
   #clientOf(shard: SimulatedShard, index: number): Shard {
     const { random, scheduler } = this.#world;
     const inOrder = createSerialQueue();
-    const attempt = <T>(work: () => T): Promise<T> =>
-      new Promise<void>((arrive) =>
-        scheduler.after(Math.max(shard.downUntil - scheduler.now, 0) + random.int(60), arrive),
-      )
-        .then(work)
-        .finally(this.#delay);
+    const attempt = <T>(work: () => T): Promise<T> => {
+      const travelMs = Math.max(shard.downUntil - scheduler.now, 0) + random.int(60);
+      const arrival = new Promise<void>((arrive) => {
+        scheduler.after(travelMs, () => (!this.outcome || random.chance(0.5)) && arrive());
+      });
+      return arrival.then(work).finally(this.#delay);
+    };
     const call = <T>(work: () => T): Promise<T> =>
       inOrder(async () => {
         if (random.chance(0.05)) await attempt(work).catch(() => {});

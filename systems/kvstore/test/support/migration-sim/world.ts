@@ -81,7 +81,7 @@ class World implements Surroundings {
     const faults = [() => this.#start(0), () => this.#stallShard(), () => this.#anyPrimary().cutLinks()];
     await this.#runWith(2500, faults);
     await this.#catchUp();
-    this.#anyPrimary().failOver(0);
+    this.#anyPrimary().failOver();
     if (this.random.chance(0.5)) await this.#catchUp();
     await this.#runWith(2500, [...faults, () => this.#start(1), () => this.#loseFolder()]);
     await this.#catchUp();
@@ -89,7 +89,6 @@ class World implements Surroundings {
   }
 
   async breakRoughly(): Promise<void> {
-    const failOver = () => this.#anyPrimary().failOver(this.random.int(12));
     const others = [
       () => this.#start(this.random.int(2)),
       () => this.#loseFolder(),
@@ -97,7 +96,7 @@ class World implements Surroundings {
       () => this.#anyPrimary().restart(),
       () => this.#anyPrimary().write(0, ["FLUSHALL"]),
       () => this.#reshard(),
-      failOver,
+      () => this.#failOverWithLoss(),
     ];
     // The shards, and the spool, are at different offsets when a failover loses writes. Followers take turns then.
     this.#start(0);
@@ -105,7 +104,7 @@ class World implements Surroundings {
     for (const shard of this.shards) if (this.random.chance(0.7)) shard.downUntil = this.scheduler.now + 1200;
     await this.#runWith(1000, []);
     for (const follower of this.#followers) follower.kill();
-    failOver();
+    this.#failOverWithLoss();
     for (const folder of [1, 0]) {
       this.#start(folder);
       await this.#runWith(500 + this.random.int(1000), []);
@@ -182,6 +181,13 @@ class World implements Surroundings {
   #loseFolder(): void {
     this.#start(0);
     this.#folders[0]?.clear();
+  }
+
+  /** The successor has as much as one of the shards, or a little less than the primary. */
+  #failOverWithLoss(): void {
+    const primary = this.#anyPrimary();
+    const offsets = this.shards.map(({ record }) => positionOf(record, primary.stream)?.offset);
+    primary.failOver(this.random.pick([...offsets, primary.history.offset - this.random.int(400)]));
   }
 
   #stallShard(): void {
