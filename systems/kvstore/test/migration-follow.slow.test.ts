@@ -106,6 +106,24 @@ describe("a store without shards", () => {
     expect([await ours(["get", "n"]), following.copies.length]).toEqual([["$1 3"], 1]);
   });
 
+  it.skipIf(!REDIS_7_4)("keeps its copy if the source comes back empty, or from an old dump", async () => {
+    const dir = tempDir();
+    await using redis = await start(REDIS_7_4, "--dir", dir, "--enable-debug-command", "yes");
+    await using following = await Following.begin(at(redis), solo.target);
+    await following.caughtUp();
+    // The same process with a new replication ID has lost nothing.
+    await run(redis, "debug change-repl-id", "client kill type replica");
+    await following.caughtUp();
+    await run(redis, "set a 1", "save", "set b 1", "wait 1 0");
+    await following.stop();
+    for (const [keys, data] of [tempDir(), dir].entries()) {
+      await using restarted = await start(REDIS_7_4, "--dir", data);
+      following.start({ source: at(restarted), ...(keys > 0 && { dir: tempDir() }) });
+      expect(await following.ended).toContain(`may have lost data (keys: ${keys}). The store keeps its copy (keys: 2)`);
+    }
+    expect([await ours(["dbsize"]), following.copies.length]).toEqual([[":2"], 2]);
+  });
+
   it.skipIf(!program("redis-server"))("follows over TLS, and names what keeps it from doing so", async () => {
     const { certFile, keyFile } = makeCertificate(tempDir(), "redis", { altNames: "IP:127.0.0.1" });
     const port = await freePort();

@@ -9,14 +9,7 @@ const seeds = (count: number, first = 1): number[] => Array.from({ length: count
 it("a simulated migration loses and doubles nothing, and copies anew only when it must", async () => {
   const reasons: string[] = [];
   for (const seed of seeds(seedCount(20))) reasons.push(...(await simulate(seed)));
-  const expected = [
-    /in a failover/,
-    /repl-backlog-size/,
-    /another replication ID/,
-    /FLUSHALL/,
-    /slot/,
-    /interrupted/,
-  ];
+  const expected = [/in a failover/, /repl-backlog-size/, /another replication ID/, /FLUSHALL/, /slot/, /interrupted/];
   if (!isQuickRun) expect(expected.filter((reason) => !reason.test(reasons.join()))).toEqual([]);
 });
 

@@ -2,8 +2,13 @@
 import type { ReplicationPoint } from "../redis/replica-link.ts";
 import type { ImportRecord } from "./import-client.ts";
 
+export interface SourcePoint extends ReplicationPoint {
+  /** The `run_id` of the process that sent the stream last. */
+  readonly runId: string;
+}
+
 /** How much one shard has of one replication stream. While `copying`, the offset is that of the dump. */
-export interface Position extends ReplicationPoint {
+export interface Position extends SourcePoint {
   readonly phase: "copying" | "following";
   /** The one that the stream has selected at the offset. */
   readonly database: number;

@@ -9,6 +9,18 @@ export class CopyAnew extends KvStoreError {
   }
 }
 
+/** A complete copy in the store may now be the last one, so only an incomplete one is replaced. */
+export class SourceLost extends CopyAnew {}
+
+export const lastCopy = (cause: SourceLost, storeKeys: number): KvStoreError =>
+  new KvStoreError(
+    "refused",
+    `The migration stopped: ${cause.message}. The store keeps its copy (keys: ${storeKeys}), which may be the last. ` +
+      "To serve it, run `kvstore migrate cutover --without-source`; the last transaction may be half applied. " +
+      "To drop it, run `kvstore migrate abort`, and begin again.",
+    { cause },
+  );
+
 /** The source has data, or made a write, that the store can't take. Resuming would meet it again. */
 export const cannotCarry = (what: string, cause?: unknown): KvStoreError =>
   new KvStoreError(

@@ -14,7 +14,7 @@ import type { ImportRecord, ImportStatus } from "../import-client.ts";
 import { FOLLOWER_NOTE, HEARTBEAT_NOTE, type Heartbeat, heartbeatOf, migrationOf } from "../progress.ts";
 import type { SourceTopology } from "../source.ts";
 import type { Environment, Shard } from "./environment.ts";
-import { CopyAnew, isConflict } from "./failures.ts";
+import { CopyAnew, isConflict, lastCopy, SourceLost } from "./failures.ts";
 import { heartbeatText, sumOf } from "./heartbeat.ts";
 import type { SpoolFiles } from "./spool.ts";
 import { Stream } from "./stream.ts";
@@ -121,10 +121,17 @@ export class Follower {
       } catch (error) {
         if (isConflict(error)) continue;
         if (!(error instanceof CopyAnew)) throw error;
+        if (error instanceof SourceLost && sumOf(this.#streams).phase === "following")
+          throw lastCopy(error, await this.#countKeys());
         this.#pendingReason = error.message;
         await this.#environment.pause(Math.max(0, this.#nextCopyAt - this.#environment.now()), signal);
       }
     }
+  }
+
+  async #countKeys(): Promise<number> {
+    const statuses = await Promise.all(this.#environment.shards.map((shard) => shard.status()));
+    return statuses.reduce((sum, { keys }) => sum + keys, 0);
   }
 
   async #runRound(signal: AbortSignal): Promise<FollowOutcome> {

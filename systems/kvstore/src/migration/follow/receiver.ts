@@ -2,10 +2,10 @@
 import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { addressOf, type RedisAddress } from "../../redis/connection.ts";
-import type { ReplicationPoint } from "../../redis/replica-link.ts";
+import type { SourcePoint } from "../progress.ts";
 import type { Environment, Link } from "./environment.ts";
-import { CopyAnew } from "./failures.ts";
-import { BACKLOG_OVERRUN, whyNotResumable } from "./resume.ts";
+import { CopyAnew, SourceLost } from "./failures.ts";
+import { BACKLOG_OVERRUN, mayHaveLostData, whyNotResumable } from "./resume.ts";
 import type { Spool, SpoolFiles } from "./spool.ts";
 import { Retrier } from "./tasks.ts";
 
@@ -49,12 +49,12 @@ export class Receiver {
   }
 
   /** Resolves with the point at which the dump was taken. The link stays open for `receive`. */
-  fetchDump(files: SpoolFiles, signal: AbortSignal): Promise<ReplicationPoint> {
-    const attempt = async (): Promise<ReplicationPoint> => {
-      const { link } = await this.#connect(signal);
+  fetchDump(files: SpoolFiles, signal: AbortSignal): Promise<SourcePoint> {
+    const attempt = async (): Promise<SourcePoint> => {
+      const { link, history } = await this.#connect(signal);
       const { replid, offset } = await link.psync();
       await files.saveDump(this.#counting(link.dump()));
-      return { replid, offset };
+      return { runId: history.runId, replid, offset };
     };
     return this.#retrier.run(() => this.#orDisconnect(attempt), signal, MAX_DUMP_RETRY_MS);
   }
@@ -67,7 +67,7 @@ export class Receiver {
       const link = this.#link ?? (await this.#resume(spool, highestOffset, signal));
       this.#isStreaming = true;
       this.acknowledge(this.#acknowledged);
-      for (;;) await spool.append(spool.label.replid, await link.read(), signal);
+      for (;;) await spool.append(spool.label, await link.read(), signal);
     };
     return this.#retrier.run(() => this.#orDisconnect(attempt), signal);
   }
@@ -79,6 +79,8 @@ export class Receiver {
 
   async #resume(spool: Spool, highestOffset: number, signal: AbortSignal): Promise<Link> {
     const { link, history } = await this.#connect(signal);
+    if (mayHaveLostData(history, spool.label, highestOffset))
+      throw new SourceLost(`${this.source} was restarted or replaced, and may have lost data (keys: ${history.keys})`);
     const obstacle = whyNotResumable(history, spool.label, highestOffset);
     if (obstacle) throw new CopyAnew(`${this.source} ${obstacle}`);
     const { isFull, replid } = await link.psync({ replid: history.replid, offset: spool.label.offset });
@@ -87,7 +89,7 @@ export class Receiver {
     this.#retrier.succeeded();
     this.#environment.onEvent({ kind: "resumed", source: this.source });
     // The shards must learn a new replication ID even if no write follows.
-    await spool.append(replid, EMPTY, signal);
+    await spool.append(history, EMPTY, signal);
     return link;
   }
 

@@ -25,7 +25,12 @@ export async function replay(
   const resumeAt = writer.positions.map((position) => position.offset);
   const commands = new CommandReader(writer.lowest, options);
   const isAhead = (shard: number): boolean => (resumeAt[shard] as number) > commands.offset;
-  const here = () => ({ replid: spool.label.replid, offset: commands.offset, database: commands.database });
+  const here = () => ({
+    runId: spool.label.runId,
+    replid: spool.label.replid,
+    offset: commands.offset,
+    database: commands.database,
+  });
   for (;;) {
     commands.push(await spool.read(commands.pushedOffset, signal));
     for (let next = commands.next(); next; next = commands.next()) {

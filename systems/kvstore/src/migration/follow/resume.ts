@@ -1,12 +1,12 @@
 /** Decides where a stream goes on after a break. */
 import type { ReplicationPoint } from "../../redis/replica-link.ts";
-import type { Position } from "../progress.ts";
+import type { Position, SourcePoint } from "../progress.ts";
 import type { SpoolContent } from "./spool.ts";
 
 export type ResumePlan =
   /** The spool has all that the shards lack, up to its end. */
   | { readonly kind: "keep-spool" }
-  | { readonly kind: "new-spool"; readonly from: ReplicationPoint }
+  | { readonly kind: "new-spool"; readonly from: SourcePoint }
   | { readonly kind: "copy-anew" };
 
 /** `positions` has one item for each shard, and `copy` is the id of their import. */
@@ -21,7 +21,7 @@ export function planResume(
   const byOffset = following.toSorted((a, b) => a.offset - b.offset);
   const [lowest, highest] = [byOffset[0], byOffset.at(-1)] as [Position, Position];
   // The history of the highest position includes all others, even if they know it by an earlier name.
-  return { kind: "new-spool", from: { replid: highest.replid, offset: lowest.offset } };
+  return { kind: "new-spool", from: { runId: highest.runId, replid: highest.replid, offset: lowest.offset } };
 }
 
 function canFeed(spool: SpoolContent, position: Position | undefined): boolean {
@@ -31,15 +31,18 @@ function canFeed(spool: SpoolContent, position: Position | undefined): boolean {
 }
 
 /** What a primary knows of its past. */
-export interface History extends ReplicationPoint {
+export interface History extends SourcePoint {
+  readonly keys: number;
   /** Where it branched off its former primary. */
   readonly fork: ReplicationPoint;
   /** The lowest offset from which a replica can go on. Undefined without a backlog. */
   readonly backlogStart: number | undefined;
 }
 
-/** From INFO replication, in which two fields name the next byte instead of the last. */
+/** From INFO, in which two fields name the next byte instead of the last. */
 export const historyIn = (info: Readonly<Record<string, string>>): History => ({
+  runId: info.run_id ?? "",
+  keys: Object.values(info).reduce((sum, value) => sum + Number(/^keys=(\d+),/.exec(value)?.[1] ?? 0), 0),
   replid: info.master_replid ?? "",
   offset: Number(info.master_repl_offset),
   fork: { replid: info.master_replid2 ?? "", offset: Number(info.second_repl_offset) - 1 },
@@ -58,4 +61,15 @@ export function whyNotResumable(history: History, from: ReplicationPoint, highes
   const lostBytes = Math.max(from.offset, highestOffset) - shared.offset;
   if (lostBytes > 0) return `lost ${lostBytes} bytes of writes in a failover or restart`;
   return history.backlogStart === undefined || from.offset < history.backlogStart ? BACKLOG_OVERRUN : undefined;
+}
+
+/**
+ * Whether the primary is another process, which may have started empty or from an old dump. One that has loaded a dump
+ * looks like a promoted replica, except that its backlog has nothing from before the fork.
+ */
+export function mayHaveLostData(history: History, from: SourcePoint, highestOffset: number): boolean {
+  const { runId, replid, fork, backlogStart = fork.offset } = history;
+  if (runId === from.runId || replid === from.replid) return false;
+  if (fork.replid !== from.replid) return true;
+  return backlogStart >= fork.offset && [from.offset, highestOffset].some((offset) => offset > fork.offset);
 }

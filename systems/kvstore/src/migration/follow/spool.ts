@@ -7,7 +7,7 @@
 import { EventEmitter, once } from "node:events";
 import type { Wal } from "@coracle/wal";
 import { EMPTY } from "../../buffers.ts";
-import type { ReplicationPoint } from "../../redis/replica-link.ts";
+import type { SourcePoint } from "../progress.ts";
 
 export interface SpoolFiles {
   readonly log: Pick<Wal, "firstIndex" | "lastIndex" | "sizeBytes" | "append" | "read" | "dropBefore" | "reset">;
@@ -21,7 +21,7 @@ export interface SpoolFiles {
 }
 
 /** The offset is that of the record's end. */
-export interface SpoolLabel extends ReplicationPoint {
+export interface SpoolLabel extends SourcePoint {
   readonly id: string;
   /** The id of the import that it belongs to. */
   readonly copy: string;
@@ -83,9 +83,9 @@ export class Spool {
   }
 
   /** Resolves once the bytes are durable, and there is room for more. */
-  async append(replid: string, bytes: Buffer, signal: AbortSignal): Promise<void> {
+  async append({ runId, replid }: Omit<SourcePoint, "offset">, bytes: Buffer, signal: AbortSignal): Promise<void> {
     const { log, maxBytes } = this.#files;
-    const label = { ...this.#label, replid, offset: this.#label.offset + bytes.length };
+    const label = { ...this.#label, runId, replid, offset: this.#label.offset + bytes.length };
     this.#durableIndex = await log.append([encode(label, bytes)]);
     this.#label = label;
     this.#changes.emit("appended");
@@ -120,8 +120,8 @@ interface SpoolRecord {
   readonly bytes: Buffer;
 }
 
-const encode = ({ id, copy, dumpBytes, replid, offset }: SpoolLabel, bytes: Buffer): Buffer =>
-  Buffer.concat([Buffer.from(`${JSON.stringify({ id, copy, dumpBytes, replid, offset })}\n`), bytes]);
+const encode = ({ id, copy, dumpBytes, runId, replid, offset }: SpoolLabel, bytes: Buffer): Buffer =>
+  Buffer.concat([Buffer.from(`${JSON.stringify({ id, copy, dumpBytes, runId, replid, offset })}\n`), bytes]);
 
 function decode({ buffer, byteOffset, length }: Uint8Array): SpoolRecord {
   const record = Buffer.from(buffer, byteOffset, length);

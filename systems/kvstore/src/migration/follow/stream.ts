@@ -92,9 +92,9 @@ export class Stream {
   }
 
   #writerFor(copy: string, { spool, dumpOffset: offset, records }: Start): Writer {
-    const { id, replid, dumpBytes } = spool.label;
+    const { id, runId, replid, dumpBytes } = spool.label;
     const counts = { database: 0, keys: 0, loadedBytes: 0 };
-    const initial: Position = { phase: "copying", replid, offset, ...counts, dumpBytes, spool: id, batch: "" };
+    const initial: Position = { phase: "copying", runId, replid, offset, ...counts, dumpBytes, spool: id, batch: "" };
     const cursors = this.#environment.shards.map((shard, i) => ({
       shard,
       position: positionOf(records[i], this.name) ?? initial,

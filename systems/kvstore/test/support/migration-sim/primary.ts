@@ -51,7 +51,15 @@ export class Primary {
   }
 
   get history(): History {
-    return { replid: this.#replid, offset: this.#last.offset, fork: this.#fork, backlogStart: this.#backlogStart };
+    // With one run ID throughout, the follower copies anew where it might else stop for the operator.
+    return {
+      runId: "",
+      keys: this.data.size,
+      replid: this.#replid,
+      offset: this.#last.offset,
+      fork: this.#fork,
+      backlogStart: this.#backlogStart,
+    };
   }
 
   dataAt({ replid, offset }: ReplicationPoint): Data | undefined {
