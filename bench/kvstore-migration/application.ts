@@ -43,7 +43,7 @@ function switching<T>(sides: readonly T[]) {
         return await work(current);
       } catch (error) {
         if (!/NOREPLICAS|LOADING/.test(String(error))) throw error;
-        current = sides.at(-1) as T;
+        current = sides.at(/NOREPLICAS/.test(String(error)) ? -1 : 0) as T;
         await sleep(RETRY_MS);
       }
     }

@@ -8,12 +8,15 @@ import { runProgram } from "../src/cli/program.ts";
 import { Client, callOnce, type Target } from "../src/client/client.ts";
 import { KvStoreError } from "../src/errors.ts";
 import { requestFollower, runAgent } from "../src/migration/agent.ts";
+import { beginMigration } from "../src/migration/begin.ts";
 import { check } from "../src/migration/check/check.ts";
 import { compare } from "../src/migration/compare/compare.ts";
 import { abortMigration } from "../src/migration/cutover/abort.ts";
 import { cutover } from "../src/migration/cutover/cutover.ts";
-import { fence } from "../src/migration/fence.ts";
+import { cutoverWithoutSource } from "../src/migration/cutover/without-source.ts";
+import { fence, noteFence } from "../src/migration/fence.ts";
 import { ImportClient } from "../src/migration/import-client.ts";
+import { openStoreSide } from "../src/migration/sides.ts";
 import { askSource } from "../src/migration/source.ts";
 import { readMigrationStatus, statusOf } from "../src/migration/status.ts";
 import { openRedis, parseRedisUrl } from "../src/redis/connection.ts";
@@ -59,7 +62,10 @@ async function countUp({ source }: Source, key: string): Promise<string> {
 /** Runs `hook` before each command that any client sends with `call`. */
 function beforeCalls(hook: (line: string) => unknown): void {
   const { call } = Client.prototype;
-  vi.spyOn(Client.prototype, "call").mockImplementation(async function (this: Client, ...words: (string | Uint8Array)[]) {
+  vi.spyOn(Client.prototype, "call").mockImplementation(async function (
+    this: Client,
+    ...words: (string | Uint8Array)[]
+  ) {
     await hook(words.join(" "));
     return call.apply(this, words);
   });
@@ -154,7 +160,7 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     const planted = [
       ...["del text", "set extra 1", "set set 1", "persist later", "setrange wide 1400000 y", "pfadd sketch c"],
       ...["lset large-list 2999 x", "sadd large-set x", "hset large-hash f7 x", "hpersist hash fields 1 f"],
-      ...["zincrby large-scores 0.001 m999", "xack stream group 1-1", "incrby hot 1000"],
+      ...["zincrby large-scores 0.001 m999", "xack stream group 1-1", "decr hot"],
     ].map(wordsOf);
     const commands = [...planted, ["function", "flush"]].map((words) => ({ database: 0, words }));
     commands.push({ database: 5, words: ["set", "stray", "1"] });
@@ -184,7 +190,7 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
       for (const node of [redis, replica])
         expect(await node.run("replicaof no one", "set a 2")).toContain("NOREPLICAS");
       expect(await redis.run(unfenceCommand, "set a 2", "config get min-replicas-max-lag")).toMatch(
-        /^\+OK\n\+OK\n.* 0$/,
+        /^\+OK\n\+OK\n.* 0]$/,
       );
     },
   );
@@ -207,7 +213,7 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await expect(callOnce(solo.target, "GET", "a")).rejects.toThrow("LOADING");
   });
 
-  it("shows and lifts the fence of a killed cutover, but not that of a running one", async () => {
+  it("shows and lifts the fence of a killed cutover, but not that of a running one or another store", async () => {
     await using redis = await startSource();
     await using following = await follow(redis, solo.target);
     await following.stop();
@@ -218,9 +224,15 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
       await expect(cutover(sidesOf(redis))).rejects.toThrow("Another cutover is running");
     });
     expect(await readMigrationStatus(solo.target, redis.source)).toMatchObject({ phase: "stopped", isFenced: true });
+    await expect(cutover(sidesOf(redis))).rejects.toThrow("another migration has fenced");
+    await using store = await openStoreSide(solo.target);
+    await noteFence(store, true);
     await expect(cutover({ ...sidesOf(redis), maxPauseMs: 30 })).rejects.toThrow("No follower is running");
     expect(await redis.run("set a 1")).toBe("+OK");
     await askSource(redis.source, "a fence", fence);
+    await abortMigration(solo.target, redis.source);
+    expect(await redis.run("set a 1")).toContain("NOREPLICAS");
+    await noteFence(store, true);
     expect(await abortMigration(solo.target, redis.source)).toEqual([]);
     expect([await redis.run("set a 1"), await callOnce(solo.target, "DBSIZE")]).toEqual(["+OK", 0]);
   });
@@ -234,6 +246,19 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await expect(cutover(options)).rejects.toThrow("still runs write commands");
     vi.restoreAllMocks();
     expect(await cutover(options)).toMatchObject({ keys: 1, warnings: [expect.stringContaining("not fenced")] });
+  });
+
+  it("serves a complete copy without its source, once that is no longer followed", async () => {
+    await using redis = await startSource();
+    await redis.run("set a 1");
+    await beginMigration({ target: solo.target, source: "a test", replace: true });
+    await expect(cutoverWithoutSource(solo.target)).rejects.toThrow("no complete copy");
+    await using following = await follow(redis, solo.target);
+    await reachFollowing(solo.target);
+    await expect(cutoverWithoutSource(solo.target)).rejects.toThrow("still being followed");
+    await following.stop();
+    await cutoverWithoutSource(solo.target);
+    expect(await callOnce(solo.target, "INCR", "a")).toBe(2);
   });
 
   it("has an agent that follows once for each request, also if that fails", async () => {

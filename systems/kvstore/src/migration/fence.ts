@@ -8,7 +8,7 @@ import type { Client } from "../client/client.ts";
 import { messageOf } from "../errors.ts";
 import { addressOf, atNode, openRedis, type RedisAddress, readInfo } from "../redis/connection.ts";
 import { readConfig, unlessRefused } from "../redis/queries.ts";
-import type { SourceSide } from "./sides.ts";
+import type { SourceSide, StoreSide } from "./sides.ts";
 
 export const MIN_REPLICAS = "min-replicas-to-write";
 const MAX_LAG = "min-replicas-max-lag";
@@ -16,6 +16,15 @@ const FENCE = 1_000_000;
 /** A lag of 0 turns the requirement off, so the fence must raise that too. */
 const FENCE_WITH_LAG = 2 * FENCE;
 const REPLICA_TIMEOUT_MS = 2000;
+
+/** In the first shard's record from before a fence is set until it is lifted. Without it, a fence is another store's. */
+export const FENCE_NOTE = "fence";
+
+export const ownsFence = async ({ first }: StoreSide): Promise<boolean> =>
+  (await first.status()).record?.notes[FENCE_NOTE] !== undefined;
+
+export const noteFence = async ({ first }: StoreSide, isOwned: boolean): Promise<void> =>
+  first.note((await first.status()).record?.id ?? "", FENCE_NOTE, isOwned ? "owned" : "");
 
 export const isFence = (minReplicas: string | undefined): boolean => Number(minReplicas) >= FENCE;
 

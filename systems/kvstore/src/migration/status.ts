@@ -2,7 +2,7 @@
 import type { Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { RedisAddress } from "../redis/connection.ts";
-import { findFenced } from "./fence.ts";
+import { FENCE_NOTE, findFenced } from "./fence.ts";
 import type { ImportStatus } from "./import-client.ts";
 import { heartbeatOf, type Progress, positionOf } from "./progress.ts";
 import { catchUp, openSourceSide, openStoreSide, readStreamEnds, type StoreSide } from "./sides.ts";
@@ -40,6 +40,8 @@ export interface MigrationStatus {
   readonly isFenced?: boolean | undefined;
 }
 
+const HALFWAY = "A cutover is running, or has left fences on the source that cutover or abort will lift.";
+
 export const MAX_MEASURED_LAG_MS = 3000;
 /** The follower reports each second, but its reports queue behind its batches. */
 const MAX_SILENCE_MS = 5000;
@@ -58,6 +60,7 @@ export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
   const phase = phaseOf(statuses);
   const record = statuses[0]?.record;
   const heartbeat = record?.phase === "importing" ? heartbeatOf(record) : undefined;
+  const isHalfway = record?.notes[FENCE_NOTE] && record.phase !== "finished";
   return {
     phase,
     message: PHASES[phase],
@@ -65,7 +68,7 @@ export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
     keys: statuses.reduce((sum, { keys }) => sum + keys, 0),
     dump: heartbeat && { loadedBytes: heartbeat.loadedBytes, dumpBytes: heartbeat.dumpBytes },
     restartReason: heartbeat?.reason,
-    problem: heartbeat?.problem?.message,
+    problem: heartbeat?.problem?.message ?? (isHalfway ? HALFWAY : undefined),
   };
 }
 
@@ -89,6 +92,7 @@ const endedPhase = (phase?: string): MigrationPhase => (phase === "finished" || 
 async function measure(seed: RedisAddress, store: StoreSide, { phase }: MigrationStatus) {
   await using source = await openSourceSide(seed);
   const isFenced = (await findFenced(source))?.includes(true);
+  if (phase === "finished" && isFenced === false) return { isFenced, problem: "The source accepts writes too." };
   if (phase !== "following") return { isFenced };
   const [ends, statuses] = [await readStreamEnds(source), await store.statuses()];
   let lagBytes = 0;

@@ -7,6 +7,7 @@ import { check } from "../../migration/check/check.ts";
 import { compare } from "../../migration/compare/compare.ts";
 import { abortMigration } from "../../migration/cutover/abort.ts";
 import { cutover } from "../../migration/cutover/cutover.ts";
+import { cutoverWithoutSource } from "../../migration/cutover/without-source.ts";
 import { describeEvent } from "../../migration/follow/events.ts";
 import { follow } from "../../migration/follow/follow.ts";
 import { type Addresses, openStoreSide } from "../../migration/sides.ts";
@@ -33,6 +34,7 @@ export interface MigrateFlags extends SourceFlags {
   readonly skipUnsupported?: boolean;
   readonly force?: boolean;
   readonly writersStopped?: boolean;
+  readonly withoutSource?: boolean;
   readonly dir: string;
   readonly maxSpool: number;
   readonly maxPause: number;
@@ -105,13 +107,15 @@ export const ACTIONS = {
   },
   async cutover(call) {
     const { maxPause: maxPauseMs, wait, writersStopped: areWritersStopped } = call.flags;
-    const result = await cutover({
-      ...addressesOf(call),
-      maxPauseMs,
-      waitMs: wait * 1000,
-      areWritersStopped,
-      signal: stopSignal(),
-    });
+    const result = call.flags.withoutSource
+      ? await cutoverWithoutSource(call.target())
+      : await cutover({
+          ...addressesOf(call),
+          maxPauseMs,
+          waitMs: wait * 1000,
+          areWritersStopped,
+          signal: stopSignal(),
+        });
     return { json: result, lines: cutoverLines(result) };
   },
   async abort({ flags, target }) {

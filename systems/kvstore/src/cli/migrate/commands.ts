@@ -58,6 +58,7 @@ export function addMigrate(program: Command, target: () => Target): void {
       1500,
     )
     .option("--wait <seconds>", "how long to wait for a small lag first", parseWhole, 60)
+    .option("--without-source", "if the source is lost: serve the copy, which may lack its last writes")
     .option("--writers-stopped", "for a source that forbids CONFIG: only check that it runs no writes");
   add("abort", "drop the copy, and lift the fence of an interrupted cutover");
 }

@@ -35,16 +35,11 @@ export function statusLines(status: MigrationStatus): string[] {
     problem,
   };
   const lines = Object.entries(rows).flatMap(([name, text]) => (text ? [`${name.padEnd(10)}${text}`] : []));
-  return [
-    ...lines,
-    isLeftFenced(status) ? "Unless a cutover is running, run it again: neither side takes writes." : message,
-  ];
+  return [...lines, message];
 }
 
-const isLeftFenced = ({ phase, isFenced }: MigrationStatus): boolean => !!isFenced && !/^(finish|abort)/.test(phase);
-
 export const needsAttention = (status: MigrationStatus): boolean =>
-  ["stopped", "failed", "finishing", "aborting"].includes(status.phase) || !!status.problem || isLeftFenced(status);
+  ["stopped", "failed", "finishing", "aborting"].includes(status.phase) || !!status.problem;
 
 function lagText({ lagBytes, lagMs, problem }: MigrationStatus): string {
   if (lagBytes === undefined) return problem ? "unknown" : "unknown without --from";
@@ -66,10 +61,10 @@ export function comparisonLines({ keys, differences, uncompared, uncomparedKeys,
 }
 
 export function cutoverLines({ keys, pauseMs, unfenceCommand, warnings }: CutoverResult): string[] {
-  const pause = pauseMs === undefined ? "An earlier run had cut over." : `Writes paused for ${pauseMs} ms.`;
+  const pause = pauseMs === undefined ? "" : ` Writes paused for ${pauseMs} ms.`;
   const wayBack = `The source refuses writes. To go back without the store's new writes, run on each of its nodes: ${unfenceCommand}`;
   return [
-    `The store serves ${counted(keys, "key")}. ${pause}`,
+    `The store serves ${counted(keys, "key")}.${pause}`,
     ...(unfenceCommand ? [wayBack] : []),
     ...warnings.map(warningLine),
   ];

@@ -95,7 +95,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       yield warning(`The source has run ${used}. With keys on two shards, that stops the migration.`);
   },
   *cutover({ forbidden, config }) {
-    if (isFence(config?.[MIN_REPLICAS])) yield warning("A cutover has fenced the source, so it refuses writes.");
+    if (isFence(config?.[MIN_REPLICAS])) yield error("A cutover has fenced the source, so its data may be outdated.");
     if (!config || forbidden["CONFIG SET"])
       yield warning("The source forbids CONFIG, so it can't be fenced. The cutover will need --writers-stopped.");
     if (forbidden["CLIENT PAUSE"])

@@ -1,7 +1,7 @@
 /**
- * Compares one database while the source takes writes. A key is equal once both sides have shown the same digest. It
- * differs only if it provably stood still on the source while the store caught up and was read: under WATCH, or, if it
- * changes too often for that, under a short pause of the source's writers.
+ * Compares one database while the source takes writes. The source is read before and after the store has caught up and
+ * is read. A key is equal if all three digests are: with two, a later increment could make up for a lost one. It differs
+ * only if it provably stood still meanwhile: under WATCH, or else under a short pause of the source's writers.
  */
 import { ReplyError } from "../../reply.ts";
 import { type KeyDigest, readDigest } from "./digests.ts";
@@ -33,10 +33,11 @@ interface Mismatch {
   readonly key: Buffer;
   readonly source: Digest;
   readonly store: Digest;
+  /** On the source. WATCH would miss that for a stream's groups. */
+  readonly hasChanged: boolean;
 }
 
 const LARGE_KEY_BYTES = 64 * 1024;
-const RECHECKS = 2;
 const MAX_HOT_KEYS = 1000;
 const MAX_PAUSES = 3;
 const CHANGING = "keeps changing or expiring";
@@ -74,32 +75,28 @@ export class DatabaseComparison {
   }
 
   async #settle(): Promise<void> {
-    let keys = this.#suspects.splice(0);
-    for (let round = 0; round < RECHECKS; round++) keys = await this.#unequal(keys, this.#sides.catchUp);
+    const keys = await this.#unequal(this.#suspects.splice(0));
     for (const key of keys) if (!this.#tally.isFull()) await this.#judgeWatched(key);
   }
 
   async #judgeWatched(key: Buffer): Promise<void> {
     const node = nodeOf(this.#sides.source, key);
     await callOn(node, "WATCH", key);
-    const [mismatch] = await this.#mismatches([key], true, this.#sides.catchUp);
-    // WATCH misses changes to a stream's groups.
-    const [again] = mismatch ? await this.#digests("source", [key], true) : [];
+    const [mismatch] = await this.#mismatches([key], true);
     const [, executed] = await node.read([["MULTI"], ["EXEC"]]);
     if (!mismatch) return;
-    const stoodStill = Array.isArray(executed) && JSON.stringify(again) === JSON.stringify(mismatch.source);
+    const stoodStill = Array.isArray(executed) && !mismatch.hasChanged;
     if (stoodStill && !this.#isOverdue(mismatch)) this.#report(mismatch);
     else if (this.#hot.size < MAX_HOT_KEYS) this.#hot.set(key.toString("latin1"), key);
     else this.#tally.skip(key, CHANGING);
   }
 
   async #judgeHot(isStillPaused: () => boolean): Promise<void> {
-    await this.#sides.catchUp();
     for (const { keys, isLarge } of await this.#batches([...this.#hot.values()])) {
       const mismatches = await this.#mismatches(keys, isLarge);
       for (const key of keys) this.#hot.delete(key.toString("latin1"));
       for (const mismatch of mismatches)
-        if (isStillPaused() && !this.#isOverdue(mismatch)) this.#report(mismatch);
+        if (isStillPaused() && !mismatch.hasChanged && !this.#isOverdue(mismatch)) this.#report(mismatch);
         else this.#hot.set(mismatch.key.toString("latin1"), mismatch.key);
       if (!isStillPaused()) return;
     }
@@ -116,10 +113,9 @@ export class DatabaseComparison {
     else this.#tally.differs(key, differenceOf(source, store) as string);
   }
 
-  async #unequal(all: readonly Buffer[], between?: () => Promise<void>): Promise<Buffer[]> {
+  async #unequal(all: readonly Buffer[]): Promise<Buffer[]> {
     const found: Mismatch[] = [];
-    for (const { keys, isLarge } of await this.#batches(all))
-      found.push(...(await this.#mismatches(keys, isLarge, between)));
+    for (const { keys, isLarge } of await this.#batches(all)) found.push(...(await this.#mismatches(keys, isLarge)));
     return found.map(({ key }) => key);
   }
 
@@ -133,16 +129,17 @@ export class DatabaseComparison {
     return small.length > 0 ? [{ keys: small, isLarge: false }, ...batches] : batches;
   }
 
-  async #mismatches(keys: readonly Buffer[], isLarge: boolean, between?: () => Promise<void>): Promise<Mismatch[]> {
-    const readStore = () => this.#digests("store", keys, isLarge);
-    const reading = this.#digests("source", keys, isLarge);
-    const [theirs, ours] = await Promise.all([reading, between ? reading.then(between).then(readStore) : readStore()]);
-    return keys
-      .map((key, i) => ({ key, source: theirs[i] as Digest, store: ours[i] as Digest }))
-      .filter(
-        ({ source, store }) =>
-          source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store),
-      );
+  async #mismatches(keys: readonly Buffer[], isLarge: boolean): Promise<Mismatch[]> {
+    const before = await this.#digests("source", keys, isLarge);
+    await this.#sides.catchUp();
+    const ours = await this.#digests("store", keys, isLarge);
+    const after = await this.#digests("source", keys, isLarge);
+    return keys.flatMap((key, i) => {
+      const [source, store] = [before[i] as Digest, ours[i] as Digest];
+      const hasChanged = JSON.stringify(source) !== JSON.stringify(after[i]);
+      const differs = source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store);
+      return hasChanged || differs ? [{ key, source, store, hasChanged }] : [];
+    });
   }
 
   #digests(side: "source" | "store", keys: readonly Buffer[], isLarge: boolean): Promise<readonly Digest[]> {

@@ -2,6 +2,7 @@
 import type { Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import type { RedisAddress } from "../../redis/connection.ts";
+import { ownsFence } from "../fence.ts";
 import { openStoreSide } from "../sides.ts";
 import { statusOf } from "../status.ts";
 import { liftFences } from "./barriers.ts";
@@ -17,10 +18,8 @@ export async function abortMigration(target: Target, source?: RedisAddress): Pro
     const record = statuses[store.shards.indexOf(shard)]?.record;
     if (record?.phase === "importing") await shard.abort(record.id);
   }
-  const advice = "If a cutover was interrupted, run this again to lift its fence.";
-  if (!source) return [`The source was not checked, since --from is missing. ${advice}`];
-  return await liftFences(source).then(
-    (replicas) => replicas.map((replica) => `The replica ${replica} was not checked. ${advice}`),
-    (error: unknown) => [`${messageOf(error)} ${advice}`],
-  );
+  if (!(await ownsFence(store))) return [];
+  const advice = "An interrupted cutover may have left the source fenced. Run this again";
+  if (!source) return [`${advice} with --from.`];
+  return await liftFences(source, store).catch((error: unknown) => [`${messageOf(error)} ${advice}.`]);
 }

@@ -4,8 +4,8 @@ import type { Client } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { RedisAddress } from "../../redis/connection.ts";
 import { countWrites } from "../../redis/queries.ts";
-import { fence, findFenced, onReplicas, unfence, unfenceCommand } from "../fence.ts";
-import { openSourceSide, type SourceSide, tryOnAll } from "../sides.ts";
+import { fence, findFenced, noteFence, onReplicas, ownsFence, unfence, unfenceCommand } from "../fence.ts";
+import { openSourceSide, type SourceSide, type StoreSide, tryOnAll } from "../sides.ts";
 
 /** A cutover calls these in order, but ends with either `reopen` or `complete`. */
 export interface WriteBarrier {
@@ -18,24 +18,30 @@ export interface WriteBarrier {
   close(): Promise<void>;
   /** Rejects if a write may have passed. */
   confirm(): Promise<void>;
-  reopen(): Promise<void>;
+  /** Resolves with warnings. */
+  reopen(): Promise<readonly string[]>;
   complete(): Promise<{ readonly warnings: readonly string[]; readonly unfenceCommand?: string | undefined }>;
 }
 
 const QUIET_MS = 1000;
 const LATE_WRITES = "The store serves clients, but may lack the source's latest writes";
 
-export async function fenceBarrier(source: SourceSide, seed: RedisAddress): Promise<WriteBarrier> {
+export async function fenceBarrier(source: SourceSide, store: StoreSide, seed: RedisAddress): Promise<WriteBarrier> {
   const clients = source.primaries.map(({ client }) => client);
   const fenced = await findFenced(source);
   if (!fenced)
     throw refusal("The source forbids CONFIG, so it can't be fenced. Stop its writers, and add --writers-stopped.");
+  let isOwned = await ownsFence(store);
+  if (fenced.includes(true) && !isOwned)
+    throw refusal("The cutover of another migration has fenced the source. Nothing was changed.");
   const warnings: string[] = [];
   const isClosed = async () => (await findFenced(source))?.every(Boolean);
   let isPaused = false;
   return {
     wasClosed: fenced.includes(true),
     async prepare() {
+      await noteFence(store, true);
+      isOwned = true;
       for (const replica of await onReplicas(source, fence))
         warnings.push(`The replica ${replica} is not fenced, and would take writes after a failover.`);
     },
@@ -53,10 +59,11 @@ export async function fenceBarrier(source: SourceSide, seed: RedisAddress): Prom
       if (!(await isClosed())) throw refusal("Somebody has reset min-replicas-to-write on the source.");
     },
     async reopen() {
+      if (!isOwned) return [];
       // These connections come first, since new ones need all nodes to be reachable.
       await Promise.allSettled(clients.map(unfence));
       if (isPaused) await tryOnAll(source, "CLIENT", "UNPAUSE");
-      await liftFences(seed);
+      return liftFences(seed, store);
     },
     async complete() {
       if (!(await isClosed().catch(() => false))) throw refusal(`${LATE_WRITES}: its fence can't be confirmed.`);
@@ -69,11 +76,14 @@ export async function fenceBarrier(source: SourceSide, seed: RedisAddress): Prom
   };
 }
 
-/** Resolves with the replicas that may still be fenced. */
-export async function liftFences(seed: RedisAddress): Promise<readonly string[]> {
+/** Resolves with a warning for each replica that may still be fenced. */
+export async function liftFences(seed: RedisAddress, store: StoreSide): Promise<readonly string[]> {
   await using source = await openSourceSide(seed);
   for (const { client } of source.primaries) await unfence(client);
-  return await onReplicas(source, unfence);
+  const replicas = await onReplicas(source, unfence);
+  // If the store is away, the note stays, and the status asks for another run.
+  await noteFence(store, false).catch(() => {});
+  return replicas.map((replica) => `The replica ${replica} may still be fenced: check its min-replicas-to-write.`);
 }
 
 const disconnectClients = (client: Client): Promise<unknown> =>
@@ -95,7 +105,7 @@ export function stoppedWriters({ primaries }: SourceSide): WriteBarrier {
     async confirm() {
       if ((await count()) !== before) throw refusal("The source still runs write commands. See its INFO commandstats.");
     },
-    reopen: async () => {},
+    reopen: async () => [],
     async complete() {
       if (before !== undefined && (await count().catch(() => Number.NaN)) !== before)
         throw refusal(`${LATE_WRITES}: it ran write commands during the cutover, or stopped answering.`);

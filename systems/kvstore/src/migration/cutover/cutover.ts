@@ -10,6 +10,7 @@ import { type Client, formatReply } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { addressOf } from "../../redis/connection.ts";
 import { unlessRefused } from "../../redis/queries.ts";
+import { ownsFence } from "../fence.ts";
 import { ImportError } from "../import-client.ts";
 import { type Addresses, catchUp, openSourceSide, openStoreSide, type SourceSide, type StoreSide } from "../sides.ts";
 import { readSource, type SourceTopology } from "../source.ts";
@@ -29,7 +30,7 @@ export interface CutoverOptions extends Addresses {
 
 export interface CutoverResult {
   readonly keys: number;
-  /** From the pause of the source until all shards served. Absent if an earlier run had decided the cutover. */
+  /** From the pause of the source until all shards served. Absent if this run paused nothing. */
   readonly pauseMs?: number;
   /** Makes a node of the source take writes again. Absent if it is not fenced. */
   readonly unfenceCommand?: string | undefined;
@@ -51,7 +52,8 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
     throw isDecided ? new KvStoreError("connection", `The store serves clients. ${messageOf(cause)}`) : cause;
   });
   await refuseSecondCutover(source.primaries[0]?.client as Client);
-  const barrier = options.areWritersStopped ? stoppedWriters(source) : await fenceBarrier(source, options.source);
+  const needsNoFence = options.areWritersStopped && !(await ownsFence(store));
+  const barrier = needsNoFence ? stoppedWriters(source) : await fenceBarrier(source, store, options.source);
   const decided = isDecided ? {} : { pauseMs: await decide(source, store, barrier, options) };
   return { ...decided, ...(await barrier.complete()), keys: statusOf(await store.statuses()).keys };
 }
@@ -59,9 +61,9 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
 async function decide(source: SourceSide, store: StoreSide, barrier: WriteBarrier, options: CutoverOptions) {
   const giveUp = async (cause: unknown): Promise<never> => {
     if (barrier.wasClosed) await confirmUndecided(store).catch(mustRepeat);
-    await barrier.reopen().catch(mustRepeat);
+    const warnings = await barrier.reopen().catch(mustRepeat);
     const text = `${messageOf(cause)}\nThe cutover did not take place, and the source takes writes.`;
-    throw new KvStoreError("refused", text, { cause });
+    throw new KvStoreError("refused", [text, ...warnings].join("\n"), { cause });
   };
   await awaitSmallLag(source, store, options).then(barrier.prepare).catch(giveUp);
   const start = performance.now();

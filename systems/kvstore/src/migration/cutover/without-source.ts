@@ -1,0 +1,41 @@
+/** Lets the store serve its copy, when the source is gone or has lost its data. */
+import type { Target } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
+import { SLOTS } from "../../shards/slot.ts";
+import type { ImportRecord } from "../import-client.ts";
+import { heartbeatOf, positionOf } from "../progress.ts";
+import { openStoreSide } from "../sides.ts";
+import { statusOf } from "../status.ts";
+import type { CutoverResult } from "./cutover.ts";
+
+const WARNING = "The source is not fenced. Its last writes may be missing, and a transaction may be half applied.";
+
+/** May be repeated. Rejects with `refused` while the source is followed, or if the first copy is incomplete. */
+export async function cutoverWithoutSource(target: Target): Promise<CutoverResult> {
+  await using store = await openStoreSide(target);
+  const statuses = await store.statuses();
+  const { phase, keys } = statusOf(statuses);
+  const records = statuses.map(({ record }) => record);
+  if (phase === "following") throw refusal("The source is still being followed, so leave out --without-source.");
+  if (!hasWholeCopy(records)) throw refusal("The store has no complete copy of the source.");
+  for (const shard of store.shards) await shard.finish(records[0]?.id ?? "");
+  return { keys, warnings: [WARNING] };
+}
+
+function hasWholeCopy(records: readonly (ImportRecord | undefined)[]): boolean {
+  const [first] = records;
+  if (!first || first.phase === "aborted") return false;
+  // A stream has no position before its dump arrives. Without the follower's list, the names must cover all slots.
+  const [listed, stored] = [Object.keys(heartbeatOf(first)?.sources ?? {}), Object.keys(first.positions)];
+  if (listed.length === 0 && stored.reduce((sum, stream) => sum + slotsIn(stream), 0) !== SLOTS) return false;
+  const isLoaded = (stream: string) => records.every((record) => positionOf(record, stream)?.phase === "following");
+  return records.every((record) => record?.id === first.id) && [...listed, ...stored].every(isLoaded);
+}
+
+/** NaN unless the stream has one range of slots. */
+function slotsIn(stream: string): number {
+  const [, first, last = first] = /^slots-(\d+)(?:-(\d+))?$/.exec(stream) ?? [];
+  return Number(last) - Number(first) + 1;
+}
+
+const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);
