@@ -5,7 +5,7 @@ import type { Client, Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { openRedis, type RedisAddress, readInfo } from "../redis/connection.ts";
 import type { ReplicationPoint } from "../redis/replica-link.ts";
-import { type ImportClient, type ImportStatus, openImportClients } from "./import-client.ts";
+import { type ImportClient, ImportError, type ImportStatus, openImportClients } from "./import-client.ts";
 import { hasReached } from "./progress.ts";
 import { readSource, type SourcePrimary, type SourceTopology } from "./source.ts";
 
@@ -95,6 +95,7 @@ export async function catchUp(
 async function reach(store: StoreSide, ends: readonly StreamEnd[], signal: AbortSignal): Promise<string | undefined> {
   for (let pollMs = MIN_POLL_MS; !signal.aborted; pollMs = Math.min(pollMs + 1, MAX_POLL_MS)) {
     const records = (await store.statuses()).map(({ record }) => record);
+    if (records[0]?.phase === "finished") throw new ImportError("finished", "The store has taken over meanwhile.");
     if (records.some((record) => record?.phase !== "importing"))
       throw new KvStoreError("refused", "The migration has ended meanwhile. See: kvstore migrate status");
     const id = records[0]?.id;

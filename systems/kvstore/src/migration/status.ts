@@ -64,7 +64,7 @@ export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
   return {
     phase,
     message: PHASES[phase],
-    source: record?.source,
+    source: Object.values(heartbeat?.sources ?? {}).join(", ") || record?.source,
     keys: statuses.reduce((sum, { keys }) => sum + keys, 0),
     dump: heartbeat && { loadedBytes: heartbeat.loadedBytes, dumpBytes: heartbeat.dumpBytes },
     restartReason: heartbeat?.reason,

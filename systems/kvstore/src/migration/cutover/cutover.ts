@@ -60,6 +60,7 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
 
 async function decide(source: SourceSide, store: StoreSide, barrier: WriteBarrier, options: CutoverOptions) {
   const giveUp = async (cause: unknown): Promise<never> => {
+    if (cause instanceof ImportError && cause.reason === "finished") mustRepeat(cause);
     if (barrier.wasClosed) await confirmUndecided(store).catch(mustRepeat);
     const warnings = await barrier.reopen().catch(mustRepeat);
     const text = `${messageOf(cause)}\nThe cutover did not take place, and the source takes writes.`;
