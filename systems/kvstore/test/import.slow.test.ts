@@ -25,6 +25,18 @@ async function ask(target: Target, ...lines: readonly string[]): Promise<unknown
   return plain(await client.callEach(lines.map((line) => line.split(" "))));
 }
 
+it("no import is begun by a user who may only read and write, or while the way back is to stay open", async () => {
+  await using solo = await startSolo({ splitStrings: false });
+  await ask(solo.target, "set kept 1", "acl setuser app on nopass ~* +@read +@write -flushall");
+  const begin = ["import", "begin", ID, "source", "", "replace"].join(" ");
+  expect(await ask(solo.target, begin, "auth app x", begin, "get kept")).toEqual([
+    expect.stringContaining("SPLIT_STRINGS=false"),
+    "OK",
+    expect.stringContaining("NOPERM"),
+    "1",
+  ]);
+});
+
 describe("a batch", () => {
   it("is applied once, whoever repeats it", async () => {
     await using solo = await startSolo();

@@ -5,6 +5,9 @@ import { expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
 import type { KvServer } from "../src/server/server.ts";
+import { encodeEntry, type Operation } from "../src/store/entry.ts";
+import { metadataArguments } from "../src/store/metadata.ts";
+import { operation } from "../src/store/operations.ts";
 import { SHARDS_VERSION } from "../src/store/versions.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { tempDir } from "./support/fixtures.ts";
@@ -104,6 +107,27 @@ it("FLUSHALL can be denied to default, also in scripts and open transactions, an
   ).toEqual(["+OK", expect.stringContaining("NOPERM"), expect.stringContaining("Unknown option")]);
   expect(await run(solo, "config reset default-user-rules", "flushall")).toEqual(["+OK", "+OK"]);
   expect(await sourcesOn(solo)).toBe("name slowlog-max-len value 2 source store startup 128");
+});
+
+it("a user who may not set a value may not reset it", async () => {
+  await using solo = await startSolo();
+  await run(solo, "config set maxmemory 1gb", "acl setuser app on nopass +@all -config|set");
+  expect(await run(solo, "auth app x", "config reset maxmemory")).toEqual(["+OK", expect.stringContaining("NOPERM")]);
+});
+
+it("a stored value ends a frozen move of slots, as it does on a member of release 0.1.0", async () => {
+  await using solo = await startSolo();
+  const log = (change: Operation) => solo.log.propose(encodeEntry(Date.now(), [change]));
+  for (const step of [
+    { type: "join", storeId: "store", shard: 0, incarnation: "shard 0" },
+    { type: "begin", version: 1, count: 1, to: 1, target: "shard 1" },
+    { type: "freeze" },
+  ])
+    await log(operation("slots", JSON.stringify({ ...step, id: "move" })));
+  const stage = () => solo.store.ownership.record?.outgoing?.stage;
+  expect(stage()).toBe("frozen");
+  await log(operation("edit", "note", ...metadataArguments("config", Buffer.from("mark"), [])));
+  expect(stage()).not.toBe("frozen");
 });
 
 it("no rule locks default out, or takes what a backup and a restore need", async () => {

@@ -38,6 +38,10 @@ export const PROTECTED_MODE = new ReplyError(
 
 export const NO_PRIMARY = new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again");
 
+const ENDS_DOWNGRADE = new ReplyError(
+  "ERR this command would end the way back to release 0.1.0; remove SPLIT_STRINGS=false to allow it. Nothing was changed",
+);
+
 const MAX_BUFFER_FILL = 0.5;
 
 /** Why a write is refused here now; undefined when it is accepted. */
@@ -76,9 +80,7 @@ export function checkDatabasesFormat(backend: Backend): ReplyError | undefined {
 export function checkRedis8Version(backend: Backend, maySplitStrings: boolean): ReplyError | undefined {
   const isMarked = hasSplitStrings(backend.store.reader().parts);
   if (isMarked || maySplitStrings) return checkNewFormat(backend, REDIS_8_VERSION, isMarked, "this command");
-  return new ReplyError(
-    "ERR this command would end the way back to release 0.1.0; remove SPLIT_STRINGS=false to allow it. Nothing was changed",
-  );
+  return ENDS_DOWNGRADE;
 }
 
 /** Refuses a command that upgrades the data format (store/format-mark.ts) until all members can read that format. */
@@ -88,8 +90,10 @@ export const checkShardsFormat = (backend: Backend): ReplyError | undefined =>
 export const checkSplitStringsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SPLIT_STRINGS_VERSION, hasSplitStrings(backend.store.reader().parts), "a split string");
 
-export const checkImportVersion = (backend: Backend): ReplyError | undefined =>
-  checkNewFormat(backend, IMPORT_VERSION, false, "IMPORT");
+export const checkImportVersion = (backend: Backend, maySplitStrings: boolean): ReplyError | undefined =>
+  maySplitStrings || hasSplitStrings(backend.store.reader().parts)
+    ? checkNewFormat(backend, IMPORT_VERSION, false, "IMPORT")
+    : ENDS_DOWNGRADE;
 
 export const checkSettingsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SETTINGS_VERSION, hasStamps(backend.store.ownership.space.parts), "a stored setting");

@@ -113,7 +113,8 @@ const note: Edit = (space, [kind, mark, ...changes]) => {
   const table = kind?.[0] ?? 0;
   chargeSteps(CHANGE_STEPS);
   // A frozen slot migration has already copied the metadata, so abort it. Clients resend a missing script anyway.
-  if (table === KINDS.users || table === KINDS.libraries) space.ownership.endFreeze();
+  // Release 0.1.0 does so for CONFIG values and stamps too, and may apply the same entry in a downgrade.
+  if (table !== KINDS.scripts) space.ownership.endFreeze();
   for (let i = 0; i + 1 < changes.length; i += 2) {
     const [name, text] = [changes[i] as Buffer, changes[i + 1] as Buffer];
     if (name.length > MAX_METADATA_NAME_BYTES) warnOfLongName(space, table, name);

@@ -95,10 +95,13 @@ function reset(session: Session, [, ...words]: Args): MaybePromise<Reply> {
   const names = words.map((word) => presentName(word.toString("latin1", 0, 128).toLowerCase()));
   const unknown = names.find((name) => !parameters.has(name));
   if (unknown !== undefined) return new ReplyError(`ERR Unknown or immutable option for CONFIG RESET - '${unknown}'`);
-  const denial = names.includes(DEFAULT_RULES_SETTING)
-    ? users.denial(session, findCommand("acl") as Command, [Buffer.from("setuser")])
-    : undefined;
-  return denial ?? changeConfig(session, new Map(names.map((name) => [name, undefined])));
+  for (const name of names) {
+    // Only a user who may set a value may reset it.
+    const [command, word] = name === DEFAULT_RULES_SETTING ? ["acl", "setuser"] : ["config", "set"];
+    const denial = users.denial(session, findCommand(command) as Command, [Buffer.from(word)]);
+    if (denial) return denial;
+  }
+  return changeConfig(session, new Map(names.map((name) => [name, undefined])));
 }
 
 /** CONFIG SOURCES: the settings whose value does not come from the environment and flags. */

@@ -69,12 +69,12 @@ function checkEmpty(space: Keyspace): ReplyError | undefined {
 }
 
 const planBegin: PlanCommand = (session, args, context) => {
-  const { backend, waiters } = session.server;
+  const { backend, waiters, maySplitStrings } = session.server;
   const { space } = context;
   const [id, , slots, replace] = args;
   if (args.length > 4 || (replace && keyword(replace) !== "REPLACE")) failOn(SYNTAX_ERROR);
   if (space.importGate === "none" && readHeader(space.parts)?.id !== String(id)) {
-    failOn(checkImportVersion(backend) ?? checkSettled(backend, space, String(slots)));
+    failOn(checkImportVersion(backend, maySplitStrings) ?? checkSettled(backend, space, String(slots)));
     if (!replace) failOn(checkEmpty(space));
   }
   const outcome = planEmptying("begin")(session, args.slice(0, 2), context);
@@ -112,7 +112,8 @@ const planned =
 /** A subcommand whose first arguments have these maximum lengths. */
 const writing = (arity: number, maxBytes: readonly number[], run: Run) => ({
   arity,
-  flags: ["write"] as const,
+  // With "write", every user that has +@write could run it.
+  flags: ["may-replicate"] as const,
   run: (session: Session, [, ...args]: Args) =>
     maxBytes.some((max, i) => (args[i]?.length ?? 0) > max) ? TOO_LONG : run(session, args),
 });
