@@ -108,6 +108,7 @@ export const SERVER: Table = {
     ["1", "ACL CAT string", FORM],
     ["1", "ACL GENPASS", FORM],
     ["1", "COMMAND GETKEYS SET a b"],
+    ["1", "COMMAND GETKEYSANDFLAGS SET a b"],
     ["1", "WAIT 0 0"],
     ["1", "WAITAOF 1 0 0"],
     ["1", "CONFIG GET maxmemory"],

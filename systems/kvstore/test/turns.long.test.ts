@@ -2,6 +2,7 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { User } from "../src/server/acl/user.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
+import { ScriptCache } from "../src/server/scripts/cache.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
 import { Channels } from "../src/server/session/channels.ts";
 import { Session } from "../src/server/session/session.ts";
@@ -98,6 +99,18 @@ it("a transaction's scripts run on worker threads only if one of them is slow, a
   const replies = await sendLines("multi", increment, long, "exec", "get n");
   expect(replies.slice(-2)).toEqual([expect.stringMatching(/:3, \$1 4/), "$1 4"]);
   expect(threads).toHaveBeenCalledTimes(2);
+});
+
+it("a script that took long to compile starts no worker thread", async () => {
+  const threads = vi.spyOn(LongScript.prototype, "run");
+  vi.spyOn(LongScript.prototype, "timeSliceMs", "get").mockReturnValue(400);
+  const { add } = ScriptCache.prototype;
+  vi.spyOn(ScriptCache.prototype, "add").mockImplementation(function (this: ScriptCache, source) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 410);
+    return add.call(this, source);
+  });
+  expect(await sendLines('eval "for i=1,2e5 do end return 1" 0')).toEqual([":1"]);
+  expect(threads).not.toHaveBeenCalled();
 });
 
 it("a message that is published during a long SUBSCRIBE comes after all confirmations", async () => {

@@ -44,11 +44,13 @@ export function luaCommand(
   prepare: Prepare,
 ): SessionCommand {
   const plan: PlanCommand = (session, args, context) => {
+    // Compiling does not count. Otherwise a large script's first call would stop all writes until a thread has started.
+    const timeMs = context.deadline - performance.now();
     const prepared = prepare(session, args, context);
     if (prepared instanceof ReplyError) return asCommandResult(prepared);
     const startedAt = performance.now();
     try {
-      return outcomeOf(prepared, prepared.run(context.deadline - startedAt));
+      return outcomeOf(prepared, prepared.run(timeMs));
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(definition.name), ...args];
