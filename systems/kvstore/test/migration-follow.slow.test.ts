@@ -124,6 +124,33 @@ describe("a store without shards", () => {
     expect([await ours(["dbsize"]), following.copies.length]).toEqual([[":2"], 2]);
   });
 
+  it.skipIf(!REDIS_8)("loads the dump in its spool before it stops for a lost source", async () => {
+    await using redis = await start(REDIS_8);
+    await using empty = await start(REDIS_8);
+    await run(redis, "xadd once idmp producer 1 * f v", "set a 1");
+    await using following = await Following.begin(at(redis), solo.target);
+    expect(await following.ended).toMatch(/add --skip-unsupported/);
+    following.start({ source: at(empty), skipsUnsupported: true });
+    expect(await following.ended).toContain("keeps its copy (keys: 2)");
+  });
+
+  it.skipIf(!REDIS_7_4)("gives up on a cluster's stray key, and never repeats a password", async () => {
+    const cluster = ["--cluster-enabled", "yes", "--cluster-port", `${await freePort()}`];
+    await using redis = await start(
+      REDIS_7_4,
+      ...cluster,
+      "--enable-debug-command",
+      "yes",
+      "--rename-command",
+      "auth",
+      "x",
+    );
+    await run(redis, "cluster addslots 0", "debug populate 1");
+    await expect(readSource(at(redis, ":secret@"))).rejects.toThrow(/unknown command 'AUTH'$/);
+    await using following = await Following.begin(at(redis), solo.target);
+    expect(await following.ended).toMatch(/in 3 copies in a row, .* the key "key:0" of another node's slot/);
+  });
+
   it.skipIf(!program("redis-server"))("follows over TLS, and names what keeps it from doing so", async () => {
     const { certFile, keyFile } = makeCertificate(tempDir(), "redis", { altNames: "IP:127.0.0.1" });
     const port = await freePort();

@@ -21,7 +21,7 @@ describe.skipIf(isQuickRun)("the simulation detects a follower that", () => {
     ["repeats a shard's last command", "replay", ") < commands.offset", ") <= commands.offset", DIFFERS],
     ["forgets the selected database", "replay", "this.database = database", "this.database = 0", DIFFERS],
     ["adds to a half-copied key", "load-dump", "this.#resumeAt[shard] === this.#keys", "false", DIFFERS, 6],
-    ["resumes at the highest position", "resume", "offset: lowest.offset", "offset: highest.offset", /never caught up/],
+    ["resumes at the highest position", "resume", "offset: lowest.offset", "offset: highest.offset", /differs|never/],
     ["trusts PSYNC after a failover", "resume", "Math.max(from.offset, highestOffset)", "from.offset", DIFFERS, 2],
     ["trusts its spool after another follower", "resume", "position.spool !== spool.id", "false", DIFFERS, 6],
     ["never uses its spool again", "resume", "spool?.copy === copy", "false", /without need/, 7],

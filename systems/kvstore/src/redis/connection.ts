@@ -52,8 +52,9 @@ export function atNode(redis: RedisAddress, { host, port }: RedisNode): RedisAdd
   return { ...redis, host, port, tls: redis.tls && { ...redis.tls, name: redis.tls.name ?? name } };
 }
 
+/** The error for an unknown command repeats its arguments, which may hold the password. */
 export const refusedBy = (node: RedisNode, command: string, why: string): KvStoreError =>
-  new KvStoreError("refused", `The Redis at ${addressOf(node)} refused ${command}: ${why}`);
+  new KvStoreError("refused", `The Redis at ${addressOf(node)} refused ${command}: ${why.split(", with args")[0]}`);
 
 /**
  * Rejects with `connection`, or with `bad-config` if the server's certificate is not trusted. `signal` also closes the

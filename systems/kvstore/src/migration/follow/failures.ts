@@ -9,8 +9,15 @@ export class CopyAnew extends KvStoreError {
   }
 }
 
-/** A complete copy in the store may now be the last one, so only an incomplete one is replaced. */
-export class SourceLost extends CopyAnew {}
+/** Its cause may outlast the new copy, as a stray key does. So the follower gives up if it keeps coming back. */
+export class TryCopyAnew extends CopyAnew {}
+
+/** What the follower has received may now be the last copy. It applies all of that, and stops. */
+export class SourceLost extends KvStoreError {
+  constructor(reason: string) {
+    super("refused", reason);
+  }
+}
 
 export const lastCopy = (cause: SourceLost, storeKeys: number): KvStoreError =>
   new KvStoreError(

@@ -14,7 +14,7 @@ import type { ImportRecord, ImportStatus } from "../import-client.ts";
 import { FOLLOWER_NOTE, HEARTBEAT_NOTE, type Heartbeat, heartbeatOf, migrationOf } from "../progress.ts";
 import type { SourceTopology } from "../source.ts";
 import type { Environment, Shard } from "./environment.ts";
-import { CopyAnew, isConflict, lastCopy, SourceLost } from "./failures.ts";
+import { CopyAnew, cannotCarry, isConflict, lastCopy, TryCopyAnew } from "./failures.ts";
 import { heartbeatText, sumOf } from "./heartbeat.ts";
 import type { SpoolFiles } from "./spool.ts";
 import { Stream } from "./stream.ts";
@@ -27,6 +27,7 @@ const TOPOLOGY_POLL_MS = 1000;
 /** Each copy makes the source fork. The time from one to the next doubles from the first value up to the second. */
 const MIN_COPY_INTERVAL_MS = 500;
 const MAX_COPY_INTERVAL_MS = 60_000;
+const MAX_REPEATS = 3;
 
 const SLOTS_CHANGED = "the source's slots have moved";
 
@@ -41,6 +42,7 @@ export class Follower {
   /** Why the next round must copy anew, and why the last copy began. */
   #pendingReason: string | undefined;
   #reason: string | undefined;
+  #repeats = 0;
   #copies = 0;
   #nextCopyAt = 0;
 
@@ -93,8 +95,9 @@ export class Follower {
 
   async #keepBeating(signal: AbortSignal): Promise<FollowOutcome> {
     for (;;) {
+      if (!this.#streams.some(({ hasUnsaved }) => hasUnsaved)) await this.#stopIfLost();
       const waiting = this.#pendingReason && `About to copy anew, because ${this.#pendingReason}.`;
-      const problems = this.#streams.map(({ receiver }) => receiver.problem);
+      const problems = this.#streams.map(({ loss, receiver }) => loss?.message ?? receiver.problem);
       const message = [this.#retrier.problem, waiting, ...problems].find(Boolean);
       const outcome = await this.#beat({
         problem: message ? { message, isFatal: false } : undefined,
@@ -121,17 +124,21 @@ export class Follower {
       } catch (error) {
         if (isConflict(error)) continue;
         if (!(error instanceof CopyAnew)) throw error;
-        if (error instanceof SourceLost && sumOf(this.#streams).phase === "following")
-          throw lastCopy(error, await this.#countKeys());
+        await this.#stopIfLost();
+        this.#repeats = error instanceof TryCopyAnew && isAlike(error.message, this.#reason) ? this.#repeats + 1 : 1;
+        if (this.#repeats === MAX_REPEATS) throw cannotCarry(`in ${MAX_REPEATS} copies in a row, ${error.message}`);
         this.#pendingReason = error.message;
         await this.#environment.pause(Math.max(0, this.#nextCopyAt - this.#environment.now()), signal);
       }
     }
   }
 
-  async #countKeys(): Promise<number> {
+  async #stopIfLost(): Promise<void> {
+    const loss = this.#streams.find((stream) => stream.loss)?.loss;
+    if (!loss) return;
     const statuses = await Promise.all(this.#environment.shards.map((shard) => shard.status()));
-    return statuses.reduce((sum, { keys }) => sum + keys, 0);
+    const storeKeys = statuses.reduce((sum, { keys }) => sum + keys, 0);
+    throw lastCopy(loss, storeKeys);
   }
 
   async #runRound(signal: AbortSignal): Promise<FollowOutcome> {
@@ -212,6 +219,9 @@ function importOf(shard: Shard, record: ImportRecord | undefined, migration: str
   if (record?.phase !== "importing" || migrationOf(record.id) !== migration) throw notBegun(shard);
   return record;
 }
+
+/** Sizes may differ. */
+const isAlike = (a: string, b = ""): boolean => a.replace(/\d+ bytes/g, "") === b.replace(/\d+ bytes/g, "");
 
 const limitsOf = (statuses: readonly ImportStatus[]): DumpLimits => ({
   maxWordBytes: Math.min(...statuses.map(({ maxWordBytes }) => maxWordBytes)),

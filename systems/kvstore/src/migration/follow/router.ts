@@ -3,7 +3,7 @@ import type { Words } from "../../rdb/commands.ts";
 import { printableName } from "../../rdb/format.ts";
 import { countSlots, SLOTS, type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
 import type { ImportCommand } from "../import-client.ts";
-import { CopyAnew, cannotCarry } from "./failures.ts";
+import { CopyAnew, cannotCarry, TryCopyAnew } from "./failures.ts";
 
 type Args = readonly Buffer[];
 
@@ -77,7 +77,9 @@ export class Router {
   shardOf(key: Buffer): number {
     const slot = slotOf(key);
     if (this.#isSourceSlot[slot]) return this.#shardOfSlot[slot] as number;
-    throw new CopyAnew(`${this.#options.source} has got the key ${printableName(key)} of another node's slot ${slot}`);
+    throw new TryCopyAnew(
+      `${this.#options.source} has got the key ${printableName(key)} of another node's slot ${slot}`,
+    );
   }
 
   /** At most one command for each shard. `name` is in upper case. */

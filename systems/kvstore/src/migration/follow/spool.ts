@@ -82,6 +82,11 @@ export class Spool {
     return this.#nextIndex <= this.#durableIndex;
   }
 
+  /** Whether the reader waits for more. */
+  get isDrained(): boolean {
+    return this.#changes.listenerCount("appended") > 0;
+  }
+
   /** Resolves once the bytes are durable, and there is room for more. */
   async append({ runId, replid }: Omit<SourcePoint, "offset">, bytes: Buffer, signal: AbortSignal): Promise<void> {
     const { log, maxBytes } = this.#files;

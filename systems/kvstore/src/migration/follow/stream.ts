@@ -1,9 +1,11 @@
 /** Follows one primary of the source. One loop fills the spool, and another applies it to the shards. */
+import { once } from "node:events";
 import type { DumpLimits } from "../../rdb/limits.ts";
 import type { ImportRecord } from "../import-client.ts";
 import { type Position, type Progress, positionOf } from "../progress.ts";
 import type { SourcePrimary } from "../source.ts";
 import type { Environment } from "./environment.ts";
+import { SourceLost } from "./failures.ts";
 import { DumpLoader } from "./load-dump.ts";
 import { Receiver } from "./receiver.ts";
 import { replay } from "./replay.ts";
@@ -32,6 +34,8 @@ interface Start {
 export class Stream {
   readonly name: string;
   readonly receiver: Receiver;
+  /** Once this is set, it only applies what is in its spool. */
+  loss: SourceLost | undefined;
   readonly #environment: Environment;
   readonly #options: StreamOptions;
   #running: { readonly spool: Spool; readonly writer: Writer } | undefined;
@@ -50,6 +54,12 @@ export class Stream {
     const { keys, loadedBytes, dumpBytes, offset } = writer.lowest;
     const lagBytes = Math.max(0, spool.label.offset - offset);
     return { phase: writer.isCopying ? "copying" : "following", keys, loadedBytes, dumpBytes, lagBytes };
+  }
+
+  /** Whether the store lacks the dump, or something else that the source may not have any more. */
+  get hasUnsaved(): boolean {
+    const isCutOff = this.loss !== undefined || this.receiver.problem !== undefined;
+    return isCutOff ? !this.#running?.spool.isDrained : this.progress.phase !== "following";
   }
 
   /** Readies the spool for shards with these records. Resolves with undefined if they need a new dump. */
@@ -75,12 +85,20 @@ export class Stream {
       this.#running = { spool, writer };
       const highestOffset = Math.max(...writer.positions.map(({ offset }) => offset));
       return await race(signal, [
-        (ended) => this.receiver.receive(spool, highestOffset, ended),
+        (ended) => this.receiver.receive(spool, highestOffset, ended).catch((error) => this.#outlast(error, ended)),
         (ended) => this.#apply(spool, writer, ended),
       ]);
     } finally {
       this.receiver.disconnect();
     }
+  }
+
+  async #outlast(error: unknown, signal: AbortSignal): Promise<never> {
+    if (error instanceof SourceLost && !signal.aborted) {
+      this.loss = error;
+      await once(signal, "abort");
+    }
+    throw error;
   }
 
   async #fetchDump(copy: string, signal: AbortSignal): Promise<Start> {

@@ -6,7 +6,7 @@ import { bytesOf } from "../../rdb/commands.ts";
 import type { ImportCommand } from "../import-client.ts";
 import type { Position } from "../progress.ts";
 import type { Shard } from "./environment.ts";
-import { CopyAnew, cannotCarry, isRefusal } from "./failures.ts";
+import { cannotCarry, isRefusal, TryCopyAnew } from "./failures.ts";
 import type { RoutedCommand } from "./router.ts";
 
 /** The fields of a position that change. */
@@ -128,6 +128,6 @@ function failureFor(error: unknown, { phase }: Position): unknown {
   if (!isRefusal(error, "too-large", "command")) return error;
   // A dump brings the command's result in pieces.
   return error.reason === "too-large" && phase === "following"
-    ? new CopyAnew(`one write is too large to replay (${error.message})`)
+    ? new TryCopyAnew(`one write is too large to replay (${error.message})`)
     : cannotCarry(error.message, error);
 }
