@@ -257,6 +257,12 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await reachFollowing(solo.target);
     await expect(cutoverWithoutSource(solo.target)).rejects.toThrow("still being followed");
     await following.stop();
+    const shard = following.shards[0] as ImportClient;
+    const [id = "", stopped] = [(await shard.status()).record?.id, await following.heartbeat()];
+    const draining = { ...stopped, lagBytes: 7, problem: { message: "gone", isFatal: false }, isStopped: false };
+    await shard.note(id, "heartbeat", JSON.stringify(draining));
+    await expect(cutoverWithoutSource(solo.target)).rejects.toThrow("7 bytes");
+    await shard.note(id, "heartbeat", JSON.stringify(stopped));
     await cutoverWithoutSource(solo.target);
     expect(await callOnce(solo.target, "INCR", "a")).toBe(2);
   });
@@ -285,6 +291,16 @@ describe.skipIf(!VALKEY)("two shards", () => {
     await store.balanced();
   });
   afterAll(() => store[Symbol.asyncDispose]());
+
+  it("say how to go on if only the first shard was emptied", async () => {
+    const target = { host: "127.0.0.1", port: (await store.primary(0)).replica.server.port, timeoutMs: 60_000 };
+    for (const key of ["a", "b"]) await callOnce(target, "SET", key, "1");
+    await using side = await openStoreSide(target);
+    await side.first.begin("half", { source: "a test", replace: true });
+    const refusal = await beginMigration({ target, source: "a test" }).catch(String);
+    await abortMigration(target);
+    expect(refusal).toContain("kvstore migrate abort");
+  });
 
   it("take over from a cluster, whose fence stays if only the first shard has finished", async () => {
     const target = { host: "127.0.0.1", port: (await store.primary(0)).replica.server.port, timeoutMs: 60_000 };

@@ -42,7 +42,10 @@ async function beginOn(shards: readonly ImportClient[], options: BeginOptions): 
   }
   // Each shard checks this too, but the empty ones would have stopped serving by then.
   const keys = serving.reduce((sum, state) => sum + state.keys, 0);
-  if (keys > 0 && !replace) throw refusal(`The store is not empty (keys: ${keys}). To delete its data, add --replace`);
+  const remedy = running
+    ? "The migration has begun on some shards only. Keep its safety copy, run `kvstore migrate abort`, and begin again"
+    : "To delete its data, add --replace";
+  if (keys > 0 && !replace) throw refusal(`The store is not empty (keys: ${keys}). ${remedy}`);
   const id = running ?? randomId();
   for (const { shard } of serving) await shard.begin(id, { source, replace });
   return { id, isNew: !running };

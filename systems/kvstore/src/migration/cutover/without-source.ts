@@ -17,6 +17,9 @@ export async function cutoverWithoutSource(target: Target): Promise<CutoverResul
   const { phase, keys } = statusOf(statuses);
   const records = statuses.map(({ record }) => record);
   if (phase === "following") throw refusal("The source is still being followed, so leave out --without-source.");
+  const lagBytes = phase === "retrying" && heartbeatOf(records[0])?.lagBytes;
+  if (lagBytes)
+    throw refusal(`The follower has ${lagBytes} bytes of writes left to apply. Wait, or stop it if that number stays.`);
   if (!hasWholeCopy(records)) throw refusal("The store has no complete copy of the source.");
   for (const shard of store.shards) await shard.finish(records[0]?.id ?? "");
   return { keys, warnings: [WARNING] };
