@@ -246,6 +246,19 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await expect(cutover(options)).rejects.toThrow("still runs write commands");
     vi.restoreAllMocks();
     expect(await cutover(options)).toMatchObject({ keys: 1, warnings: [expect.stringContaining("not fenced")] });
+    expect(await cutover(options)).toMatchObject({ keys: 1 });
+    await using other = await startSource();
+    await expect(cutover({ ...options, source: other.source })).rejects.toThrow("is another server");
+  });
+
+  it("says what a cutover waits for", async () => {
+    await using redis = await startSource("--repl-diskless-sync-delay 600");
+    await using _ = await Following.begin(redis.source, solo.target);
+    await until(async () => (await readMigrationStatus(solo.target)).phase === "receiving");
+    const stopping = new AbortController();
+    const onWait = (phase: string) => stopping.abort(new Error(`waits while ${phase}`));
+    const options = { ...sidesOf(redis), maxPauseMs: 30, waitMs: 5000, signal: stopping.signal, onWait };
+    await expect(cutover(options)).rejects.toThrow(/waits while receiving.*the source takes writes/s);
   });
 
   it("serves a complete copy without its source, once that is no longer followed", async () => {

@@ -10,7 +10,7 @@ import { catchUp, openSourceSide, openStoreSide, readStreamEnds, type StoreSide 
 const PHASES = {
   none: "No migration has begun.",
   stopped: "No follower is running. Run `kvstore migrate follow`, or `start` where an agent runs.",
-  failed: "The follower has failed. Remove the cause and start it again, or run `kvstore migrate abort`.",
+  failed: "The follower has failed. Remove the cause and start it again. `kvstore migrate abort` deletes the copy.",
   retrying: "The follower is waiting for a connection.",
   receiving: "The source is sending its dump.",
   copying: "The dump is being loaded.",

@@ -107,12 +107,14 @@ export const ACTIONS = {
   },
   async cutover(call) {
     const { maxPause: maxPauseMs, wait, writersStopped: areWritersStopped } = call.flags;
+    const report = progressReporter();
     const result = call.flags.withoutSource
       ? await cutoverWithoutSource(call.target())
       : await cutover({
           ...addressesOf(call),
           maxPauseMs,
           waitMs: wait * 1000,
+          onWait: (phase) => report(`Waiting up to ${wait} s (--wait) for the store to catch up. Phase: ${phase}.`),
           areWritersStopped,
           signal: stopSignal(),
         });
@@ -144,7 +146,7 @@ async function begin(call: Invocation): Promise<MigrationStatus> {
   const status = statusOf(statuses);
   // A follower that is restarted with the same flags must not replace the store that has taken over.
   if (status.phase === "finished")
-    throw refusal(`${status.message} To migrate again, empty it first with FLUSHALL on each shard.`);
+    throw refusal(`${status.message} To discard its data and migrate anew, run FLUSHALL on each shard.`);
   const isNew = statuses.every(({ record }) => record?.phase !== "importing");
   if (isNew) {
     if (status.keys > 0 && !replace)

@@ -105,7 +105,8 @@ const RULES: Readonly<Record<string, Rule>> = {
   *users({ users }, { shards }) {
     if (!users) yield warning("Not checked: the source forbids ACL USERS.");
     const missing = users?.filter((user) => shards.some((shard) => !shard.users.includes(user))).join(", ");
-    if (missing) yield warning(`Users are not copied, and the store lacks: ${missing}. Create them with ACL SETUSER.`);
+    if (missing)
+      yield warning(`Users are not copied, and the store lacks: ${missing}. Create those that applications use.`);
   },
   *settings({ config }, { shards }) {
     if (!config) return yield warning("Not checked: the source forbids CONFIG GET.");

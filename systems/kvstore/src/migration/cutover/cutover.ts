@@ -12,9 +12,18 @@ import { addressOf } from "../../redis/connection.ts";
 import { unlessRefused } from "../../redis/queries.ts";
 import { ownsFence } from "../fence.ts";
 import { ImportError } from "../import-client.ts";
-import { type Addresses, catchUp, openSourceSide, openStoreSide, type SourceSide, type StoreSide } from "../sides.ts";
+import { positionOf } from "../progress.ts";
+import {
+  type Addresses,
+  catchUp,
+  openSourceSide,
+  openStoreSide,
+  readStreamEnds,
+  type SourceSide,
+  type StoreSide,
+} from "../sides.ts";
 import { readSource, type SourceTopology } from "../source.ts";
-import { statusOf, wrongPhase } from "../status.ts";
+import { type MigrationPhase, statusOf, wrongPhase } from "../status.ts";
 import { fenceBarrier, stoppedWriters, type WriteBarrier } from "./barriers.ts";
 
 export interface CutoverOptions extends Addresses {
@@ -22,6 +31,8 @@ export interface CutoverOptions extends Addresses {
   readonly maxPauseMs: number;
   /** How long to wait for a small lag before that. */
   readonly waitMs: number;
+  /** Called repeatedly during that wait. */
+  readonly onWait?: (phase: MigrationPhase) => void;
   /** Changes nothing on the source, and checks that it runs no write. */
   readonly areWritersStopped?: boolean | undefined;
   /** Gives up, unless the first shard is finishing already. */
@@ -53,6 +64,7 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
   });
   await refuseSecondCutover(source.primaries[0]?.client as Client);
   const needsNoFence = options.areWritersStopped && !(await ownsFence(store));
+  if (isDecided && needsNoFence) await refuseOtherSource(source, store);
   const barrier = needsNoFence ? stoppedWriters(source) : await fenceBarrier(source, store, options.source);
   const decided = isDecided ? {} : { pauseMs: await decide(source, store, barrier, options) };
   return { ...decided, ...(await barrier.complete()), keys: statusOf(await store.statuses()).keys };
@@ -85,6 +97,7 @@ async function awaitSmallLag(source: SourceSide, store: StoreSide, options: Cuto
       throw wrongPhase(status);
     if (isLate)
       throw new KvStoreError("refused", `The store stays more than ${maxLagMs} ms behind. See: kvstore migrate status`);
+    options.onWait?.(status.phase);
   }
 }
 
@@ -122,6 +135,14 @@ async function confirmUndecided({ first }: StoreSide): Promise<void> {
   await first.note((await first.status()).record?.id ?? "", CLIENT_NAME, "");
   if ((await first.status()).record?.phase === "finished")
     throw new KvStoreError("refused", "An earlier cutover has taken effect.");
+}
+
+/** Without a fence, only the replication IDs show that an earlier cutover was from this source. */
+async function refuseOtherSource(source: SourceSide, { first }: StoreSide): Promise<void> {
+  const [ends, { record }] = await Promise.all([readStreamEnds(source), first.status()]);
+  if (ends.every(({ stream, replid }) => positionOf(record, stream)?.replid === replid)) return;
+  const why = "This source is another server, or has a new replication ID, so the store may lack its data.";
+  throw new KvStoreError("refused", `The store has already taken over from ${record?.source}. ${why}`);
 }
 
 function mustRepeat(cause: unknown): never {
