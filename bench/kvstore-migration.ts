@@ -42,6 +42,15 @@ async function migrate(...args: string[]): Promise<string> {
   return output;
 }
 
+/** Resolves with the number of keys that changed too fast to be compared, for which the command exits with 1. */
+async function compare(): Promise<number> {
+  const output = await kubectl("exec", AGENT, "--", "sh", "-c", "kvstore migrate compare || true");
+  log(`migrate compare\n${output}`);
+  const [, uncompared] = /: 0 differences, (\d+) not compared/.exec(output) ?? [];
+  ok(uncompared, output);
+  return Number(uncompared);
+}
+
 async function startStore(sourcePort: number): Promise<Target> {
   cluster = await startBenchCluster();
   await cluster.coracle("up", "kvstore");
@@ -127,11 +136,12 @@ await benchmark(async () => {
   const application = startApplication(source, options);
   const changes = repeat(CHANGES_PER_SECOND, (step) => changeOne(source, options.keys, step));
   const copied = await timed(() => copyWithKills(target));
+  log("copied");
   const redisOptions = { maxRetriesPerRequest: null, maxLoadingRetryTime: 50 };
   const store = new Cluster([{ host: target.host, port: target.port }], { redisOptions }).on("error", () => {});
   defer(() => [source, store].map((connection) => connection.disconnect()));
   application.prepare(store);
-  const compared = await timed(() => migrate("compare", "--max-pause", "1000"));
+  const compared = await timed(compare);
   await migrate("status");
 
   await Promise.all([changes.stop(), application.stopWorker()]);
@@ -152,6 +162,7 @@ await benchmark(async () => {
       ["step", "seconds", "keys a second"],
       steps.map(([name, { seconds }]) => [name, fixed(seconds, 1), fixed(options.keys / seconds)]),
     ),
+    `\`migrate compare\` found no difference. Keys that it left out because they kept changing: ${compared.result}.`,
     table(["fault", "when"], copied.result),
     table(
       ["pause", "ms"],

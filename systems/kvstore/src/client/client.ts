@@ -232,11 +232,17 @@ const unreachable = (target: Target, why: string): KvStoreError =>
   );
 
 export function encodeRequest(words: readonly Word[]): Buffer {
-  const parts = words.flatMap((word) => {
-    const bytes = typeof word === "string" ? Buffer.from(word) : word;
-    return [Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from("\r\n")];
-  });
-  return Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]);
+  const parts: Uint8Array[] = [];
+  let text = `*${words.length}\r\n`;
+  for (const word of words) {
+    if (typeof word === "string") text += `$${Buffer.byteLength(word)}\r\n${word}\r\n`;
+    else {
+      parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
+      text = "\r\n";
+    }
+  }
+  parts.push(Buffer.from(text));
+  return Buffer.concat(parts);
 }
 
 export function formatReply(reply: Reply): string {

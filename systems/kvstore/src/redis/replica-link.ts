@@ -3,6 +3,7 @@
  * acknowledgements. It announces no port, so Sentinel can't reach this replica, and never promotes it.
  */
 import type { Socket } from "node:net";
+import { pause } from "@coracle/base/async";
 import { EMPTY } from "../buffers.ts";
 import { encodeRequest } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
@@ -22,6 +23,9 @@ export interface SyncStart extends ReplicationPoint {
 
 /** After a diskless dump, the stream begins with the first ACK that finds the dump's process ended. */
 const ACK_INTERVAL_MS = 250;
+/** Each read of commands costs a follower a sync, and every shard a commit. So after a small one, writes may gather. */
+const FEW_BYTES = 32 * 1024;
+const GATHER_MS = 50;
 /** Valkey sends a format that this version reads. Older ones lack the expiries of hash fields. */
 const VALKEY_VERSION = "9.0.0";
 
@@ -32,6 +36,7 @@ export class ReplicaLink implements Disposable {
   readonly #reader: SocketReader;
   #ackTimer: NodeJS.Timeout | undefined;
   #acknowledged = 0;
+  #nextReadAt = 0;
 
   private constructor(node: RedisAddress, socket: Socket) {
     this.#node = node;
@@ -79,8 +84,12 @@ export class ReplicaLink implements Disposable {
   }
 
   /** The next bytes of the stream of commands. */
-  read(): Promise<Buffer> {
-    return this.#reader.read();
+  async read(): Promise<Buffer> {
+    const waitMs = this.#nextReadAt - performance.now();
+    if (waitMs > 0) await pause(waitMs);
+    const bytes = await this.#reader.read();
+    if (bytes.length < FEW_BYTES) this.#nextReadAt = performance.now() + GATHER_MS;
+    return bytes;
   }
 
   /** Reports the offset that WAIT may count on, and keeps repeating it. Not before the dump has ended. */
@@ -97,7 +106,7 @@ export class ReplicaLink implements Disposable {
 
   async *#bytes(count: number): AsyncGenerator<Buffer> {
     for (let left = count; left > 0; ) {
-      const chunk = await this.read();
+      const chunk = await this.#reader.read();
       this.#reader.unread(chunk.subarray(left));
       yield chunk.subarray(0, left);
       left -= chunk.length;
@@ -107,7 +116,7 @@ export class ReplicaLink implements Disposable {
   /** The primary sends nothing after the mark until it gets an ACK, so the mark can only be at the end of a chunk. */
   async *#bytesUntil(mark: Buffer): AsyncGenerator<Buffer> {
     for (let tail: Buffer = EMPTY; !tail.equals(mark); ) {
-      const bytes = Buffer.concat([tail, await this.read()]);
+      const bytes = Buffer.concat([tail, await this.#reader.read()]);
       tail = bytes.subarray(-mark.length);
       yield bytes.subarray(0, bytes.length - tail.length);
     }

@@ -2,6 +2,8 @@
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 
+const [CR, LF] = [13, 10];
+const SHORT_LINE = 12;
 const MAX_DEPTH = 8;
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
 
@@ -59,9 +61,10 @@ export class ReplyParser {
     const list = this.#lists.at(-1);
     if (list && list.items.length === list.length) return this.#lists.pop()?.items;
     if (this.#lists.length === MAX_DEPTH) throw notResp("its lists are nested too deep");
-    const lineEnd = this.#input.indexOf("\r\n", this.#at);
+    const short = shortLineAt(this.#input, this.#at);
+    const lineEnd = short === undefined ? this.#input.indexOf("\r\n", this.#at) : this.#at + short.length;
     if (lineEnd < 0) return undefined;
-    const line = this.#input.toString("utf8", this.#at, lineEnd);
+    const line = short ?? this.#input.toString("utf8", this.#at, lineEnd);
     const rest = line.slice(1);
     if (line[0] === "$" && rest !== "-1") return this.#bulk(lineEnd + 2, lengthOf(rest));
     if (line[0] === "*" && rest !== "-1") {
@@ -90,6 +93,16 @@ export class ReplyParser {
     this.#neededBytes = 0;
     this.#at = at;
   }
+}
+
+/** Most lines are a few characters of ASCII. For those, a loop is faster than two calls into native code. */
+function shortLineAt(input: Buffer, start: number): string | undefined {
+  const end = Math.min(start + SHORT_LINE, input.length - 1);
+  for (let [line, at] = ["", start]; at < end && (input[at] as number) < 128; at++) {
+    if (input[at] === CR && input[at + 1] === LF) return line;
+    line += String.fromCharCode(input[at] as number);
+  }
+  return undefined;
 }
 
 function valueOfLine(line: string): Reply {

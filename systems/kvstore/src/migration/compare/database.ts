@@ -38,6 +38,7 @@ interface Mismatch {
 }
 
 const LARGE_KEY_BYTES = 64 * 1024;
+const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 const MAX_HOT_KEYS = 1000;
 const MAX_PAUSES = 3;
 const CHANGING = "keeps changing or expiring";
@@ -123,10 +124,15 @@ export class DatabaseComparison {
   async #batches(keys: readonly Buffer[]): Promise<{ keys: readonly Buffer[]; isLarge: boolean }[]> {
     const sizes = await callForEach(this.#sides.source, keys, "MEMORY", "USAGE");
     const sized = keys.map((key, i) => ({ key, bytes: Number(sizes[i]) || 0 }));
-    const small = sized.filter(({ bytes }) => bytes <= LARGE_KEY_BYTES).map(({ key }) => key);
+    const batches: { keys: Buffer[]; isLarge: boolean }[] = [];
+    let totalBytes = 0;
+    for (const { key, bytes } of sized.filter((each) => each.bytes <= LARGE_KEY_BYTES)) {
+      if (totalBytes >= batches.length * MAX_BATCH_BYTES) batches.push({ keys: [], isLarge: false });
+      batches.at(-1)?.keys.push(key);
+      totalBytes += bytes;
+    }
     const large = sized.filter(({ bytes }) => bytes > LARGE_KEY_BYTES).sort((a, b) => a.bytes - b.bytes);
-    const batches = large.map(({ key }) => ({ keys: [key], isLarge: true }));
-    return small.length > 0 ? [{ keys: small, isLarge: false }, ...batches] : batches;
+    return [...batches, ...large.map(({ key }) => ({ keys: [key], isLarge: true }))];
   }
 
   async #mismatches(keys: readonly Buffer[], isLarge: boolean): Promise<Mismatch[]> {
@@ -136,8 +142,8 @@ export class DatabaseComparison {
     const after = await this.#digests("source", keys, isLarge);
     return keys.flatMap((key, i) => {
       const [source, store] = [before[i] as Digest, ours[i] as Digest];
-      const hasChanged = JSON.stringify(source) !== JSON.stringify(after[i]);
-      const differs = source instanceof ReplyError || store instanceof ReplyError || differenceOf(source, store);
+      const hasChanged = !isSame(source, after[i] as Digest);
+      const differs = source instanceof ReplyError || !isSame(source, store);
       return hasChanged || differs ? [{ key, source, store, hasChanged }] : [];
     });
   }
@@ -147,6 +153,11 @@ export class DatabaseComparison {
     return readEach(this.#sides[side], keys, (key) => readDigest(key, { isLarge, hasFieldExpiry }));
   }
 }
+
+const isSame = (a: Digest, b: Digest): boolean =>
+  a instanceof ReplyError || b instanceof ReplyError
+    ? a instanceof ReplyError && b instanceof ReplyError
+    : differenceOf(a, b) === undefined;
 
 function differenceOf(source: KeyDigest, store: KeyDigest): string | undefined {
   if (source.type === store.type) {

@@ -2,7 +2,7 @@
  * Reduces a key to a digest that is the same on Redis and kvstore. DUMP would not do, since encodings differ. Each
  * reader yields commands and gets their replies, so that the readers of many keys can share a pipeline.
  */
-import { createHash, type Hash, hash } from "node:crypto";
+import { hash } from "node:crypto";
 import { formatReply } from "../../client/client.ts";
 import type { Words } from "../../rdb/commands.ts";
 import { fieldsIn, pairsIn } from "../../redis/queries.ts";
@@ -28,22 +28,34 @@ export interface ReadOptions {
 
 export type Reading<T> = Generator<readonly Words[], T, readonly Reply[]>;
 /** May return the earliest expiry of a field. */
-type ValueReader = (key: Buffer, sum: Hash, options: ReadOptions) => Reading<number> | Reading<void>;
+type ValueReader = (key: Buffer, sum: Checksum, options: ReadOptions) => Reading<number> | Reading<void>;
 
 const PAGE_BYTES = 1024 * 1024;
 const MAX_PAGE_ITEMS = 1000;
 const PAGE_GROWTH = 8;
 const NEVER = Number.POSITIVE_INFINITY;
 
+const MAX_UNHASHED_LENGTH = 1024;
+
+/** Of a sequence of texts. Most values are so short that comparing them whole costs less than hashing them. */
+class Checksum {
+  text = "=";
+
+  update(part: string): void {
+    this.text += part;
+    if (this.text.length > MAX_UNHASHED_LENGTH) this.text = `#${hash("sha256", this.text)}`;
+  }
+}
+
 export function* readDigest(key: Buffer, options: ReadOptions): Reading<KeyDigest> {
   const [reply = null, expiry] = yield [
     ["TYPE", key],
     ["PEXPIRETIME", key],
   ];
-  const [type, sum] = [formatReply(reply), createHash("sha256")];
+  const [type, sum] = [formatReply(reply), new Checksum()];
   const read = READERS.get(type);
   const firstExpiry = Math.min(dueAt(expiry), (read && (yield* read(key, sum, options))) || NEVER);
-  return { type, expiresAt: timeIn(expiry), value: sum.digest("base64"), firstExpiry };
+  return { type, expiresAt: timeIn(expiry), value: sum.text, firstExpiry };
 }
 
 const timeIn = (reply: Reply = -1): number => Math.min(Number(reply), MAX_TIME_MS);
@@ -72,7 +84,11 @@ interface Page {
   readonly last: Reply | undefined;
 }
 
-function* addInOrder(sum: Hash, options: ReadOptions, read: (page: Page) => Reading<readonly Reply[]>): Reading<void> {
+function* addInOrder(
+  sum: Checksum,
+  options: ReadOptions,
+  read: (page: Page) => Reading<readonly Reply[]>,
+): Reading<void> {
   for (let page: Page = { start: 0, count: firstCount(options), last: undefined }; ; ) {
     const items = yield* read(page);
     for (const item of items) sum.update(framed(item));
@@ -111,7 +127,8 @@ function* withExpiries(key: Buffer, page: Reply, { hasFieldExpiry }: ReadOptions
 const string: ValueReader = function* (key, sum) {
   for (let start = 0; ; start += PAGE_BYTES) {
     const bytes = (yield* call("GETRANGE", key, `${start}`, `${start + PAGE_BYTES - 1}`)) as Buffer;
-    sum.update((start === 0 && registersOf(bytes)) || bytes);
+    const page = (start === 0 && registersOf(bytes)) || bytes;
+    sum.update(page.length > MAX_UNHASHED_LENGTH ? hash("sha256", page) : framed(page));
     if (bytes.length < PAGE_BYTES) return;
   }
 };

@@ -12,7 +12,8 @@ export interface KeyNode {
   read(commands: readonly Words[]): Promise<readonly Reply[]>;
 }
 
-export const BATCH_KEYS = 256;
+/** Each batch waits once for the store to catch up. */
+export const BATCH_KEYS = 2000;
 /** Errors that would be the same for other keys. */
 const GENERAL_ERROR = /^(NOPERM|NOAUTH|MOVED|ASK|CLUSTERDOWN|LOADING|ERR unknown)/;
 
@@ -50,16 +51,18 @@ export async function readEach<T>(
   keys: readonly Buffer[],
   begin: (key: Buffer) => Reading<T>,
 ): Promise<readonly (T | ReplyError)[]> {
-  const results: (T | ReplyError)[] = [];
+  const results = new Array<T | ReplyError>(keys.length);
   const readers = keys.map((key, index) => {
     const reading = begin(key);
     return { index, reading, node: nodeOf(nodes, key), commands: reading.next().value as readonly Words[] };
   });
   const readOn = async (node: KeyNode): Promise<void> => {
     for (let active = readers.filter((reader) => reader.node === node); active.length > 0; ) {
-      const replies = [...(await node.read(active.flatMap(({ commands }) => commands)))];
+      const replies = await node.read(active.flatMap(({ commands }) => commands));
+      let at = 0;
       for (const reader of active) {
-        const step = advance(reader.reading, replies.splice(0, reader.commands.length));
+        const step = advance(reader.reading, replies.slice(at, at + reader.commands.length));
+        at += reader.commands.length;
         if (step.done) results[reader.index] = step.value;
         else reader.commands = step.value;
       }
