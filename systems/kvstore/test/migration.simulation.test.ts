@@ -25,7 +25,7 @@ describe.skipIf(isQuickRun)("the simulation detects a follower that", () => {
     ["trusts PSYNC after a failover", "resume", "Math.max(from.offset, highestOffset)", "from.offset", DIFFERS, 2],
     ["trusts its spool after another follower", "resume", "position.spool !== spool.id", "false", DIFFERS, 6],
     ["never uses its spool again", "resume", "spool?.copy === copy", "false", /without need/, 7],
-    ["takes keys of another node's slots", "router", "this.#isSourceSlot[slot]", "true", DIFFERS, 40],
+    ["takes keys of another node's slots", "router", "this.#isSourceSlot[slot]", "true", DIFFERS, 112],
     ["flushes all for one node of a cluster", "router", "!this.#isWholeSource", "false", DIFFERS, 6],
     ["acknowledges what is only spooled", "stream", "0 : writer.lowest.offset", "0 : spool.label.offset", /too early/],
     ["stays with a former primary", "receiver", "this.source) this.disconnect()", "this.source) {}", /never caught up/],

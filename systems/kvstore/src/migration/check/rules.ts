@@ -68,9 +68,9 @@ const RULES: Readonly<Record<string, Rule>> = {
   },
   *modules({ modules }) {
     if (!modules) yield warning("Not checked: the source forbids MODULE LIST.");
-    // Valkey lists its scripting engine.
+    // These are built into Valkey and Redis 8. If vector sets are in use, their commands and keys are named.
     const names = modules
-      ?.filter((name) => name !== "lua")
+      ?.filter((name) => name !== "lua" && name !== "vectorset")
       .sort()
       .join(", ");
     if (names) yield warning(`The source has loaded ${names}. A module's key or write stops the migration.`);

@@ -57,6 +57,7 @@ export async function compare(options: CompareOptions): Promise<Comparison> {
   await tryOnAll(source, "CLIENT", "NO-TOUCH", "ON");
   const shared = {
     catchUp: catchUpOfOneCopy(source, store),
+    maxPauseMs: options.maxPauseMs,
     whilePaused: pauserOf(source, options.maxPauseMs, result.pausesMs),
     ...(await readTraits(source)),
   };

@@ -11,6 +11,7 @@ export interface DatabaseSides {
   readonly source: readonly KeyNode[];
   readonly store: readonly KeyNode[];
   readonly hasFieldExpiry: boolean;
+  readonly maxPauseMs: number;
   /** The time on the source. */
   now(): number;
   /** Resolves once the store has all that the source has now. */
@@ -35,6 +36,8 @@ interface Mismatch {
   readonly store: Digest;
   /** On the source. WATCH would miss that for a stream's groups. */
   readonly hasChanged: boolean;
+  /** How long it took to read its batch on the source. */
+  readonly readMs: number;
 }
 
 const LARGE_KEY_BYTES = 64 * 1024;
@@ -76,8 +79,11 @@ export class DatabaseComparison {
   }
 
   async #settle(): Promise<void> {
-    const keys = await this.#unequal(this.#suspects.splice(0));
-    for (const key of keys) if (!this.#tally.isFull()) await this.#judgeWatched(key);
+    for (const { keys, isLarge } of await this.#batches(this.#suspects.splice(0))) {
+      // Most small keys have changed only once, and a second look at all of them together is cheap.
+      const left = isLarge ? keys : (await this.#mismatches(keys, false)).map(({ key }) => key);
+      for (const key of left) if (!this.#tally.isFull()) await this.#judgeWatched(key);
+    }
   }
 
   async #judgeWatched(key: Buffer): Promise<void> {
@@ -88,13 +94,14 @@ export class DatabaseComparison {
     if (!mismatch) return;
     const stoodStill = Array.isArray(executed) && !mismatch.hasChanged;
     if (stoodStill && !this.#isOverdue(mismatch)) this.#report(mismatch);
-    else if (this.#hot.size < MAX_HOT_KEYS) this.#hot.set(key.toString("latin1"), key);
+    else if (this.#hot.size < MAX_HOT_KEYS && mismatch.readMs < this.#sides.maxPauseMs)
+      this.#hot.set(key.toString("latin1"), key);
     else this.#tally.skip(key, CHANGING);
   }
 
   async #judgeHot(isStillPaused: () => boolean): Promise<void> {
     for (const { keys, isLarge } of await this.#batches([...this.#hot.values()])) {
-      const mismatches = await this.#mismatches(keys, isLarge);
+      const mismatches = await this.#mismatches(keys, isLarge, isStillPaused);
       for (const key of keys) this.#hot.delete(key.toString("latin1"));
       for (const mismatch of mismatches)
         if (isStillPaused() && !mismatch.hasChanged && !this.#isOverdue(mismatch)) this.#report(mismatch);
@@ -135,16 +142,18 @@ export class DatabaseComparison {
     return [...batches, ...large.map(({ key }) => ({ keys: [key], isLarge: true }))];
   }
 
-  async #mismatches(keys: readonly Buffer[], isLarge: boolean): Promise<Mismatch[]> {
+  async #mismatches(keys: readonly Buffer[], isLarge: boolean, isStillPaused?: () => boolean): Promise<Mismatch[]> {
+    const start = performance.now();
     const before = await this.#digests("source", keys, isLarge);
+    const readMs = performance.now() - start;
     await this.#sides.catchUp();
     const ours = await this.#digests("store", keys, isLarge);
-    const after = await this.#digests("source", keys, isLarge);
+    const after = isStillPaused?.() ? before : await this.#digests("source", keys, isLarge);
     return keys.flatMap((key, i) => {
       const [source, store] = [before[i] as Digest, ours[i] as Digest];
       const hasChanged = !isSame(source, after[i] as Digest);
       const differs = source instanceof ReplyError || !isSame(source, store);
-      return hasChanged || differs ? [{ key, source, store, hasChanged }] : [];
+      return hasChanged || differs ? [{ key, source, store, hasChanged, readMs }] : [];
     });
   }
 
