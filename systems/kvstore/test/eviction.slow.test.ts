@@ -181,8 +181,10 @@ describe("eviction", () => {
     await using solo = await startSolo();
     const run = (...lines: string[]) => send(solo.server.port, ...lines.map(wordsOf));
     await run(...many(4200, (i) => `set {b}${i} v ex 5000`), "set {a} v ex 9000");
+    await run("config set maxmemory-policy volatile-ttl");
     solo.store.ownership.write(HANDING_OVER);
-    await run("config set maxmemory 1 maxmemory-policy volatile-ttl");
+    // CONFIG SET would end the freeze.
+    solo.server.eviction.set("maxmemory", "1");
     await until(() => solo.server.eviction.evictor?.isFull);
     expect([await run("exists {a}"), solo.store.ownership.keys.size]).toEqual([[":0"], 4200]);
     solo.store.ownership.write(JOINED);
@@ -206,7 +208,7 @@ describe("eviction", () => {
     const keys = many(200, (i) => `key:${i}`);
     await send(solo.server.port, ...keys.map((key) => ["set", key, "v"]));
     solo.store.ownership.write(HANDING_OVER);
-    await send(solo.server.port, wordsOf("config set maxmemory 1"));
+    solo.server.eviction.set("maxmemory", "1");
     await until(() => solo.server.eviction.evictor?.isFull);
     const left = [...solo.store.ownership.keys.rows({})].map(({ key }) => String(key));
     expect(left).toEqual(keys.filter((key) => slotOf(Buffer.from(key)) <= 8191).sort());
