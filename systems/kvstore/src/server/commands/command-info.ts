@@ -19,7 +19,7 @@ const LISTED_FLAGS = byName<readonly string[]>([
     cluster|shards cluster|slots exec pubsub publish spublish
     subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe`,
   ],
-  [[...NEEDS_NO_DATA, "allow_busy"], "auth hello quit reset multi discard watch unwatch"],
+  [[...NEEDS_NO_DATA, "allow_busy"], "auth hello quit reset multi discard watch unwatch client|capa"],
   [["stale"], "cluster failover script|load"],
   [["stale", "no_mandatory_keys"], "eval evalsha fcall eval_ro evalsha_ro fcall_ro"],
 ]);
