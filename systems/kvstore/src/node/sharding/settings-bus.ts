@@ -22,7 +22,7 @@ const ENTRY_BYTES = 100;
 function encode(value: unknown, items: readonly Item[] = []): Buffer {
   const head = Buffer.from(JSON.stringify([value, items.map((item) => ({ ...item, text: undefined }))]));
   const parts = [head, ...items.map(({ text }) => text ?? EMPTY)];
-  const body = Buffer.allocUnsafe(parts.reduce((sum, part) => sum + sizedLength(part), 0));
+  const body = Buffer.alloc(parts.reduce((sum, part) => sum + sizedLength(part), 0));
   parts.reduce((offset, part) => writeSized(body, part, offset), 0);
   return body;
 }

@@ -51,7 +51,7 @@ export function packCommands(commands: readonly ImportCommand[]): Buffer {
     sizeBytes += varintSize(database) + varintSize(words.length);
     for (const { length } of words) sizeBytes += varintSize(length) + length;
   }
-  const packed = Buffer.allocUnsafe(sizeBytes);
+  const packed = Buffer.alloc(sizeBytes);
   let at = 0;
   for (const { database, words } of commands) {
     at = writeVarint(packed, words.length, writeVarint(packed, database, at));
