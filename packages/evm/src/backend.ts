@@ -1,7 +1,7 @@
 import type { MessagePort } from "node:worker_threads";
 import type { Block } from "./block/block.ts";
 import type { Header } from "./block/header.ts";
-import type { IndexedBlock } from "./block/indexed.ts";
+import type { BasicIndexedBlock } from "./block/indexed.ts";
 import type { Receipt } from "./block/receipt.ts";
 import type { MachineOptions } from "./execute/machine.ts";
 import type { ForkSchedule } from "./forks/schedule.ts";
@@ -82,7 +82,7 @@ export interface ChainReader {
   block(hash: Hash): Block | undefined;
   receipts(hash: Hash): readonly Receipt[] | undefined;
   /** For chains that can read one transaction or receipt faster than all. `sizeBytes` is the memory that it holds. */
-  indexedBlock?(hash: Hash): (IndexedBlock & { readonly sizeBytes: number }) | undefined;
+  indexedBlock?(hash: Hash): (BasicIndexedBlock & { readonly sizeBytes: number }) | undefined;
   /** The header's `logsBloom`, if the chain can read it faster than the whole header. */
   logsBloom?(hash: Hash): Uint8Array | undefined;
   /** Returns the state after this block. Undefined if the block is unknown or its state was pruned. */

@@ -12,21 +12,28 @@ import { type Header, readHeader } from "./header.ts";
 import { decodeReceipt, type Receipt } from "./receipt.ts";
 
 /** A block whose transactions and receipts are read one at a time, by their index. */
-export interface IndexedBlock {
+export interface BasicIndexedBlock {
   readonly header: Header;
-  readonly transactionCount: number;
-  readonly ommers: readonly Header[];
   transaction(index: number): Transaction | undefined;
-  /** The transaction must exist. */
-  feeCaps(index: number): FeeCaps;
-  /** The receipt must exist. */
-  logsBloom(index: number): Bytes;
   receipt(index: number): Receipt | undefined;
   /** The gas that the earlier transactions have used. Their receipts must exist. */
   gasBefore(index: number): bigint;
   /** The number of the earlier transactions' logs. The receipt must exist. */
   logsBefore(index: number): number;
 }
+
+export interface IndexedBlock extends BasicIndexedBlock {
+  readonly transactionCount: number;
+  readonly ommers: readonly Header[];
+  /** The transaction must exist. */
+  feeCaps(index: number): FeeCaps;
+  /** The receipt must exist. */
+  logsBloom(index: number): Bytes;
+}
+
+/** Another program's chain need only have the basic methods. Its blocks are then decoded whole. */
+export const ifFullyIndexed = (block: BasicIndexedBlock | undefined): IndexedBlock | undefined =>
+  block instanceof EncodedBlock ? block : undefined;
 
 export function indexDecoded({ header, transactions, ommers }: Block, receipts: readonly Receipt[]): IndexedBlock {
   return {

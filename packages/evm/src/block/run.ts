@@ -11,7 +11,7 @@ import { blobBaseFee } from "./fees.ts";
 import type { Header } from "./header.ts";
 import type { Receipt } from "./receipt.ts";
 import { payRewards } from "./rewards.ts";
-import { collectRequests, payWithdrawals, requestsHashOf, startBlock } from "./system.ts";
+import { collectRequests, payWithdrawals, requestsHashOf, setAccount, startBlock } from "./system.ts";
 
 /** The header's fields that are known before the first transaction. */
 export type BlockStart = Pick<
@@ -115,7 +115,7 @@ export class BlockRun {
     const requests = rules.isPrague ? collectRequests(this.#machine, logs, contract) : [];
     payWithdrawals(this.#machine, withdrawals);
     payRewards(this.#machine, this.#start, ommers, rules);
-    if (this.#scheduleUpdate) this.#machine.setAccount(this.#scheduleUpdate);
+    if (this.#scheduleUpdate) setAccount(this.#machine, this.#scheduleUpdate);
     return {
       changes: this.#machine.changes(),
       receipts,

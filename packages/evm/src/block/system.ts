@@ -6,7 +6,7 @@ import { fromHex, toHex } from "../bytes/hex.ts";
 import { toInteger } from "../bytes/integers.ts";
 import { EMPTY_CODE_HASH } from "../crypto/keccak.ts";
 import { EvmError } from "../errors.ts";
-import type { Machine } from "../execute/machine.ts";
+import type { AccountOverride, Machine } from "../execute/machine.ts";
 import type { ChainRules } from "../forks/rules.ts";
 import type { Address, Bytes, Hash, Log } from "../types.ts";
 import type { Withdrawal } from "./block.ts";
@@ -30,8 +30,13 @@ function deployPrague(machine: Caller): void {
   const { history, withdrawalRequests, consolidationRequests } = systemContracts;
   for (const address of [history, withdrawalRequests, consolidationRequests]) {
     const code = fromHex(commonContracts[toHex(address)]?.code as string);
-    if (!hasCode(machine, address)) machine.setAccount({ address, nonce: 1n, code });
+    if (!hasCode(machine, address)) setAccount(machine, { address, nonce: 1n, code });
   }
+}
+
+export function setAccount(machine: Pick<Machine, "setAccount">, account: AccountOverride): void {
+  if (!machine.setAccount) throw new TypeError("A chain that schedules rules needs a machine with setAccount.");
+  machine.setAccount(account);
 }
 
 const hasCode = (machine: Pick<Machine, "account">, address: Address): boolean =>

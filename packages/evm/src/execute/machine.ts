@@ -108,8 +108,8 @@ export interface Machine extends Pick<MachineOptions, "startCalls"> {
   account(address: Address): Account | undefined;
   /** Adds a withdrawal or a block reward. Creates the account if necessary. Adding 0 touches the account. */
   addBalance(address: Address, amount: bigint): void;
-  /** Changes an account outside of any transaction, as a hardfork does. */
-  setAccount(account: AccountOverride): void;
+  /** Changes an account outside of any transaction, as a hardfork does. Only chains that schedule rules need it. */
+  setAccount?(account: AccountOverride): void;
   /** The wei that were lost with destroyed accounts since `begin`, because no other account got them. */
   lostBalance(): bigint;
   /** Returns all changes since `begin`. */

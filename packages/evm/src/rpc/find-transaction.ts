@@ -1,5 +1,5 @@
 import type { ChainReader, PoolAccess } from "../backend.ts";
-import { type IndexedBlock, indexDecoded } from "../block/indexed.ts";
+import { type IndexedBlock, ifFullyIndexed, indexDecoded } from "../block/indexed.ts";
 import type { Hash } from "../types.ts";
 
 /** Returns a transaction of the canonical chain and its block. */
@@ -11,7 +11,7 @@ export function findMined(chain: ChainReader, hash: Hash) {
 }
 
 export function indexedBlockOf(chain: ChainReader, hash: Hash): IndexedBlock | undefined {
-  const indexed = chain.indexedBlock?.(hash);
+  const indexed = ifFullyIndexed(chain.indexedBlock?.(hash));
   if (indexed) return indexed;
   const block = chain.block(hash);
   return block && indexDecoded(block, chain.receipts(hash) ?? []);

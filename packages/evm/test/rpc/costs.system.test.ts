@@ -108,6 +108,20 @@ it("the fee history reads a block once for each list of percentiles, and decodes
   for (const decode of decoders) expect(decode).not.toHaveBeenCalled();
 });
 
+it("a chain whose indexed blocks have only the basic methods still gives the fee history", async () => {
+  const basic = {
+    header: block.header,
+    transaction: vi.fn(),
+    receipt: vi.fn(),
+    gasBefore: vi.fn(),
+    logsBefore: vi.fn(),
+  };
+  const read = vi.spyOn(chain, "indexedBlock").mockReturnValue(basic as never);
+  expect((await ask("eth_feeHistory", 1, "latest", [33])).reward).toEqual([["0x3b9aca00"]]);
+  expect(read).toHaveBeenCalled();
+  read.mockRestore();
+});
+
 it("a tracer gets only the instructions that it names, and a loop of others still ends at the deadline", () => {
   const seen: number[] = [];
   const tracer = { opcodes: new Set([0x55]), step: ({ opcode }) => void seen.push(opcode) };

@@ -1,7 +1,7 @@
 /** Searches a range of blocks for logs, for `eth_getLogs`. */
 import { setImmediate as turn } from "node:timers/promises";
 import type { ChainReader, Header } from "../../backend.ts";
-import { type IndexedBlock, indexDecoded } from "../../block/indexed.ts";
+import { type IndexedBlock, ifFullyIndexed, indexDecoded } from "../../block/indexed.ts";
 import { areEqual } from "../../bytes/bytes.ts";
 import type { Hash } from "../../types.ts";
 import { type BlockNumber, latest, oldestNumber, requireHeader } from "../block-id.ts";
@@ -44,7 +44,7 @@ export function* logsOfBlock(
   if (bloom && !(matcher.mayMatch(bloom) && bloom.some((byte) => byte !== 0))) return;
   const header = chain.header(hash);
   if (header && !matcher.isInRange(header.number)) return;
-  const block = (isScan && chain.indexedBlock?.(hash)) || decodedBlock(chain, hash);
+  const block = (isScan && ifFullyIndexed(chain.indexedBlock?.(hash))) || decodedBlock(chain, hash);
   if (!header || !block) throw pruned();
   for (let transactionIndex = 0; transactionIndex < block.transactionCount; transactionIndex++) {
     if (!matcher.mayMatch(block.logsBloom(transactionIndex))) continue;

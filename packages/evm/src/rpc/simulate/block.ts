@@ -92,7 +92,7 @@ export function executeBlock(
 const systemCallerOf = ({ caller: { machine }, deadline }: Settings) => ({
   startCalls: machine.startCalls ?? [],
   account: (address: Address) => machine.account(address),
-  setAccount: machine.setAccount.bind(machine),
+  ...(machine.setAccount && { setAccount: machine.setAccount.bind(machine) }),
   systemCall: (to: Address, data: Bytes) => withDeadline(deadline, () => machine.systemCall(to, data, deadline)),
 });
 
