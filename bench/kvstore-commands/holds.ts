@@ -71,8 +71,11 @@ export async function holdsReport(server: RedisServer, suites: readonly RedisSui
   for (const suite of suites) {
     const workloads = selected(suite.name, suite.workloads, only);
     if (workloads.length > 0) await suite.fill(server, "usual");
-    for (const workload of workloads)
-      results.push({ label: `${suite.name}: \`${workload.name}\``, ...(await holdsOf(server, probe, workload)) });
+    for (const workload of workloads) {
+      const result = { label: `${suite.name}: \`${workload.name}\``, ...(await holdsOf(server, probe, workload)) };
+      console.error(`${result.label}: ${result.holds.map(({ ms }) => fixed(ms)).join(", ")} ms`);
+      results.push(result);
+    }
   }
   results.sort((a, b) => b.longestMs - a.longestMs);
   const rows = results.map(({ label, count, holds }) => [
