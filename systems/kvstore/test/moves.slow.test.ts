@@ -106,6 +106,7 @@ it("a store stays unsharded while a database other than 0 has keys, and gives th
 
 it("no slots migrate to a full disk or during a backup, and migration resumes afterwards", async () => {
   await using store = await ShardedStore.create({ shards: 1, wanted: 1 });
+  await store.balanced();
   const first = await store.primary(0);
   const full = await store.addShard(1);
   Object.assign((await full.primary()).replica.disk, { refusal: () => "the disk is full" });
