@@ -2,12 +2,14 @@
 
 import { readFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 import { freePort, makeCertificate, program, programIn, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Target } from "../src/client/client.ts";
 import { beginMigration } from "../src/migration/begin.ts";
 import { readSource } from "../src/migration/source.ts";
 import { parseRedisUrl } from "../src/redis/connection.ts";
+import { ReplicaLink } from "../src/redis/replica-link.ts";
 import { slotOf } from "../src/shards/slot.ts";
 import { received, send, type Words, wordsOf } from "./support/conversation.ts";
 import { READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
@@ -263,6 +265,12 @@ describe.skipIf(!VALKEY_9)("a store with two shards", () => {
 
     const setSlot = `cluster setslot ${slotOf(Buffer.from("c"))}`;
     await says(high, "cluster nodes", `slave ${spare.id}`);
+    // A follower that lags, or is still loading its dump, must not fail the source's resharding.
+    using lagging = await ReplicaLink.open(at(spare));
+    await lagging.psync();
+    await buffer(lagging.dump());
+    lagging.acknowledge(0);
+    await says(spare, "info replication", "port=0,state=online,offset=0");
     await run(spare, `${setSlot} importing ${high.id}`);
     await run(high, `${setSlot} migrating ${spare.id}`, `migrate 127.0.0.1 ${spare.port} c 0 5000`);
     expect(await readSource(at(high))).toMatchObject({ isResharding: true });

@@ -27,7 +27,9 @@ const ACK_INTERVAL_MS = 250;
 const FEW_BYTES = 32 * 1024;
 const GATHER_MS = 50;
 /** Valkey sends a format that this version reads. Older ones lack the expiries of hash fields. */
-const VALKEY_VERSION = "9.0.0";
+const DUMP_VERSION = "9.0.0";
+/** Valkey fails CLUSTER SETSLOT unless all replicas newer than this acknowledge it within two seconds. */
+const STREAM_VERSION = "7.2.0";
 
 /** Its methods reject with `connection`, `refused` or `protocol`. */
 export class ReplicaLink implements Disposable {
@@ -65,10 +67,12 @@ export class ReplicaLink implements Disposable {
   /** Asks for what came after `from`, or for everything. */
   async psync(from?: ReplicationPoint): Promise<SyncStart> {
     await this.#call("REPLCONF", "capa", "eof", "capa", "psync2");
-    this.#send("REPLCONF", "version", VALKEY_VERSION);
+    this.#send("REPLCONF", "version", DUMP_VERSION);
     // Redis answers that with an error.
-    await this.#reader.readLine();
+    const isValkey = (await this.#reader.readLine()) === "+OK";
     const line = await this.#call("PSYNC", from?.replid ?? "?", String(from ? from.offset + 1 : -1));
+    // The dump's format is chosen by now. GETACK suppresses the reply, which would end the link.
+    if (isValkey) this.#send("REPLCONF", "version", STREAM_VERSION, "GETACK", "*");
     const [, replid = "", offset] = line.split(" ");
     if (/^\+FULLRESYNC \w{40} \d+$/.test(line)) return { isFull: true, replid, offset: Number(offset) };
     if (from && /^\+CONTINUE \w{40}$/.test(line)) return { isFull: false, replid, offset: from.offset };

@@ -87,8 +87,7 @@ export class Router {
     if (WITHOUT_EFFECT.has(name)) return [];
     const { source, carriesFunctions, databases } = this.#options;
     const words = [name, ...args];
-    // Valkey fails this unless its replicas acknowledge it. The keys that move, and the new slots, are noticed anyway.
-    if (name === "CLUSTER" && /^SETSLOT$/i.test(String(args[0]))) return [];
+    // CLUSTER SETSLOT must stay unacknowledged: Valkey would count our ACK in place of a real replica's.
     if (SLOT_CHANGES.has(name)) throw new CopyAnew(`${source} moves or drops slots (${name})`);
     if (name === "FUNCTION") return carriesFunctions ? this.#toAll(words, 0) : [];
     if (MESSAGES.has(name))
