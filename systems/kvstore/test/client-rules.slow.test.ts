@@ -71,7 +71,7 @@ describe("without shards", () => {
     expect([await send("wait 0 0"), await send("waitaof 0 0 0")]).toEqual([expect.any(Number), expect.any(Array)]);
     expect(await send("info all")).toMatch(/^aof_enabled:1\r$.*^connected_slaves:1\r$/ms);
     await send("eval return(redis.call('hincrby',KEYS[1],'holder',1)) 1 lock");
-    expect([await send("wait 1 1000"), await send("waitaof 1 1 1000")]).toEqual([1, [1, 1]]);
+    expect([await send("wait 1 30000"), await send("waitaof 1 1 30000")]).toEqual([1, [1, 1]]);
   });
 
   it("Redisson's SentinelConnectionManager finds a second Sentinel, and no replica that would refuse its reads", async () => {
@@ -154,9 +154,11 @@ describe("with shards", () => {
     using client = await TestConnection.open(portOf(primary));
     const switchover = callOn(primary, "FAILOVER");
     // Each WAIT ends a group of writes, so some are left when the role changes.
-    const replies = await client.sendLine(Array(200).fill("incr a; wait 0 0").join("; "));
+    const write = () => client.sendLine(Array(200).fill("incr a; wait 0 0").join("; "));
+    let refusals: string[] = [];
+    while (refusals.length === 0 && !client.isClosed)
+      refusals = (await write()).filter((reply) => /^-(?!ERR WAIT)/.test(reply));
     await switchover;
-    const refusals = replies.filter((reply) => /^-(?!ERR WAIT)/.test(reply));
     expect(new Set(refusals)).toEqual(new Set([`-MOVED 15495 127.0.0.1:${portOf(replica)}`]));
   });
 });

@@ -134,6 +134,8 @@ for (const [name, path = ""] of Object.entries(SERVERS))
       await using replica = await Client.open({ ...solo.target, port: replicaServer.port });
       await using store = await Client.open(solo.target);
       using stream = await tapStream(server.port);
+      // A replica that connects late would get the first run in its dump, with all that a stream leaves out.
+      await expect.poll(() => ask(replica, "info", "replication")).toContain("master_link_status:up");
       const failures: string[] = [];
       let keys = 0;
       for (let seed = SEED; seed < SEED + RUNS; seed++) {

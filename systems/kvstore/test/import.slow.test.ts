@@ -125,7 +125,7 @@ describe("an import", () => {
     await using early = await Client.open(solo.target);
     await early.callAll([["multi"], ["get", "k"]]);
     const blocked = ask(solo.target, "blpop jobs 0");
-    await vi.waitFor(async () => expect(String(await ask(solo.target, "info clients"))).toContain("blocked_clients:1"));
+    await expect.poll(async () => String(await ask(solo.target, "info clients"))).toContain("blocked_clients:1");
     await using copy = await beginImport(solo.target);
     await copy.apply("rpush jobs a");
     expect(await blocked).toEqual([LOADING]);

@@ -27,7 +27,14 @@ async function staysOpen(connection: TestConnection, port: number): Promise<bool
 
 describe("after CLIENT CAPA redirect", () => {
   it.runIf(valkey)("a replica answers as Valkey's does, and keeps the connection", async () => {
-    await using primary = await startRedisAt(valkey as string);
+    // No dump must arrive in the middle, since the replica would answer LOADING.
+    await using primary = await startRedisAt(
+      valkey as string,
+      "--repl-diskless-sync-delay",
+      "600",
+      "--shutdown-timeout",
+      "0",
+    );
     await using theirs = await startRedisAt(valkey as string, "--replicaof", "127.0.0.1", String(primary.port));
     await using ours = await startReplica({
       reads: "stale",
