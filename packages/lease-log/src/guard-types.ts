@@ -67,7 +67,7 @@ export interface Forwarding {
   onRequest: ((body: Buffer) => Promise<Uint8Array>) | undefined;
   /**
    * Resolves with undefined if the primary has no `onRequest`, as in earlier versions. Rejects with `not-primary` if no
-   * primary is known, and with `indeterminate` if it does not answer.
+   * primary is known, and with `indeterminate` if it fails or does not answer.
    */
   request(body: Uint8Array, timeoutMs: number): Promise<Buffer | undefined>;
 }

@@ -1,5 +1,5 @@
 /** CONFIG SET and the rules of `default` belong to the store. */
-import { LeaseLogError, type LogStatus } from "@coracle/lease-log";
+import { LeaseLogError, type LogStatus, type OpenReplicatedLog } from "@coracle/lease-log";
 import { until } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { backup } from "../src/cli/backup.ts";
@@ -42,6 +42,18 @@ it("CONFIG SET on a replica holds after FLUSHALL, a failover and a restart, unti
   expect(await run(replica, "config reset notify-keyspace-events")).toEqual(["+OK"]);
   await until(async () => (await sourcesOn(restarted.replica)) === "", "the reset");
   expect((await run(restarted.replica, "config get notify*")).join()).toContain("gK");
+});
+
+it("a replica takes only a primary that knows no forwarding for one of release 0.1.0", async () => {
+  await using group = await Group.create();
+  const members = await Promise.all(["kvstore-0", "kvstore-1"].map((id) => group.start(id)));
+  const primary = await group.settled();
+  const { replica } = members.find((member) => member !== primary) ?? primary;
+  const { forwarding } = primary.replica.log as OpenReplicatedLog;
+  forwarding.onRequest = () => Promise.reject(new RangeError("too many requests"));
+  expect((await run(replica, "config set maxmemory 1gb"))[0]).toMatch(/^\+OK, but only .*too many requests/);
+  forwarding.onRequest = undefined;
+  expect(await run(replica, "config set maxmemory 2gb")).toEqual(["+OK"]);
 });
 
 it("CONFIG SET is stored beyond maxmemory, on a nearly full disk, in a pause and in MULTI", async () => {

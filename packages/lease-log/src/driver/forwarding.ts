@@ -5,6 +5,8 @@ import type { Forwarding } from "../guard-types.ts";
 import { answerCall, type CallHandlers } from "../integrity/peer-calls.ts";
 
 const METHOD = "forward";
+/** What all earlier versions answer. A remote failure has only a text, and an overloaded primary sends one too. */
+const UNKNOWN_METHOD = `no such method: ${METHOD}`;
 
 export class Forwarder implements Forwarding {
   onRequest: Forwarding["onRequest"];
@@ -18,8 +20,10 @@ export class Forwarder implements Forwarding {
     const [endpoint, primary] = this.#route();
     if (primary === undefined) throw new LeaseLogError("not-primary", "no primary is known");
     return endpoint.request(primary, METHOD, body, { timeoutMs }).catch((cause: unknown) => {
-      if (cause instanceof WireError && cause.code === "remote") return undefined;
-      throw new LeaseLogError("indeterminate", `the primary ${primary} did not answer`, { cause });
+      const failure = cause instanceof WireError && cause.code === "remote" ? cause.message : undefined;
+      if (failure === UNKNOWN_METHOD) return undefined;
+      const what = failure === undefined ? "did not answer" : `answered: ${failure}`;
+      throw new LeaseLogError("indeterminate", `the primary ${primary} ${what}`, { cause });
     });
   }
 
