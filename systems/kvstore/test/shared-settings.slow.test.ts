@@ -1,8 +1,12 @@
 /** CONFIG values, users and function libraries hold on all shards. */
 import { until } from "@coracle/testing";
-import { expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { backup } from "../src/cli/backup.ts";
 import { restore } from "../src/cli/restore.ts";
+import { StatusTable } from "../src/shards/status.ts";
+import { corrupt } from "../src/store/damage.ts";
+import { isBookkeepingKey } from "../src/store/metadata.ts";
+import { SHARDS_VERSION } from "../src/store/versions.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { tempDir } from "./support/fixtures.ts";
 import type { Member } from "./support/group.ts";
@@ -100,6 +104,69 @@ it("a deleted user comes back neither from a shard that was down nor with its re
     expect(await together(primaries, "acl users")).toEqual(Array(2).fill(`*2 [$3 ${user}, $7 default]`));
   }
   expect(await ask(primaries[1], "config get slowlog-max-len")).toContain("$1 7");
+});
+
+describe("a shard that does not take a change", () => {
+  const INCOMPLETE = expect.stringMatching(/^-INCOMPLETE .* shard 1/);
+  let store: ShardedStore;
+  let zero: Member;
+  let one: Member;
+  beforeAll(async () => {
+    store = await ShardedStore.create({ wanted: 2 });
+    [zero, one] = await primariesOf(store);
+  });
+  afterEach(() => void vi.restoreAllMocks());
+  afterAll(() => store[Symbol.asyncDispose]());
+
+  const isUpgrading = () => zero.replica.server.settings.sync?.isUpgrading;
+  const askAtOnce = (...lines: string[]) => Promise.all(lines.map((line) => ask(zero, line)));
+
+  /** Spares the wait for the last status to time out. */
+  const silenceShardOne = () =>
+    vi.spyOn(StatusTable.prototype, "isReachable").mockImplementation((shard) => shard !== 1);
+
+  it("is named in the reply if it is damaged", async () => {
+    await ask(zero, "acl setuser ann on nopass");
+    const { parts } = one.replica.store.ownership.space;
+    const read = parts.value.bind(parts);
+    vi.spyOn(parts, "value").mockImplementation((key) => {
+      if (isBookkeepingKey(key)) throw corrupt("data", "a wrong checksum");
+      return read(key);
+    });
+    // The new number of keys marks a status from after the damage.
+    await ask(one, "set a 1");
+    await until(() => shardsOf(zero).progress().shards[1]?.keys === 1, "the next status");
+    expect(await askAtOnce("acl deluser ann", `function load "${code("f")}"`, "config set maxmemory 1gb")).toEqual([
+      INCOMPLETE,
+      INCOMPLETE,
+      expect.stringMatching(/^\+OK, but /),
+    ]);
+    expect(await ask(one, "auth ann x")).toBe("+OK");
+    vi.restoreAllMocks();
+    await expect.poll(() => ask(one, "auth ann x")).toMatch(/^-WRONGPASS/);
+  });
+
+  it("is named again when a deletion is repeated", async () => {
+    await ask(zero, `function load "${code("g")}"`);
+    vi.spyOn(one.replica.server.settings.stored, "merge").mockRejectedValue(new RangeError("cut off"));
+    silenceShardOne();
+    for (const line of ["function flush", "function flush", "function delete g"])
+      expect(await ask(zero, line), line).toEqual(INCOMPLETE);
+    vi.restoreAllMocks();
+    await expect.poll(() => ask(zero, "function flush")).toBe("+OK");
+    expect(await ask(one, "fcall g 0")).toContain("not found");
+  });
+
+  it("is left out only for as long as it reports a member of release 0.1.0", async () => {
+    vi.spyOn(one.replica.log, "commandsVersion").mockReturnValue(SHARDS_VERSION);
+    await until(isUpgrading);
+    expect(await together([zero, one], "acl setuser bob reset")).toEqual(["+OK", "+OK"]);
+    expect(await askAtOnce("acl deluser bob", "config set maxmemory 2gb")).toEqual([":1", "+OK"]);
+    silenceShardOne();
+    expect(await ask(zero, "acl deluser bob")).toEqual(INCOMPLETE);
+    vi.restoreAllMocks();
+    await expect.poll(() => ask(one, "acl users")).not.toContain("bob");
+  });
 });
 
 /** Stores a text without a stamp, as release 0.1.0 did. */

@@ -285,9 +285,10 @@ export class SlotMover {
   #broadcastStatus(record: ShardRecord | undefined): void {
     const { outgoing, incoming, hasLeftovers } = record ?? {};
     const heardTerm = record ? "" : this.#ports.statuses.of(0)?.term;
-    const { obstacle, noRoom } = this.#ports.blockers();
+    const { obstacle, noRoom, sharesSettings } = this.#ports.blockers();
     const isFree = (obstacle ?? noRoom) === undefined;
-    const summary = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers} ${heardTerm} ${isFree}`;
+    const moves = `${outgoing?.move.id} ${outgoing?.stage} ${incoming?.move.id} ${hasLeftovers}`;
+    const summary = `${moves} ${heardTerm} ${isFree} ${sharesSettings}`;
     const now = this.#ports.now();
     const isOwnStatusStale = this.#ports.statuses.of(this.#ports.shard)?.record?.version !== record?.version;
     const isDue = summary !== this.#lastBroadcast.summary || now - this.#lastBroadcast.at >= STATUS_EVERY_MS;

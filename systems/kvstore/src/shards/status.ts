@@ -12,7 +12,7 @@ export interface MoveBlockers {
   readonly noRoom?: string | undefined;
   /** A shard that `has` split strings gives slots only to one whose members all know them. Older versions say nothing. */
   readonly splitStrings?: "has" | "knows" | undefined;
-  /** Whether all its members take part in the exchange of settings (settings/sync.ts). */
+  /** Whether all its members' versions exchange settings (settings/sync.ts). If not, no change waits for this shard. */
   readonly sharesSettings?: boolean | undefined;
 }
 

@@ -144,7 +144,7 @@ export class SettingsWorld {
     const sync: SettingsSync = new SettingsSync({
       own: { ...copyOf(shard, locally), forget: () => assert.fail("few tombstones are all kept") },
       peers: () =>
-        others.map((peer) => ({ shard: peer.number, hasSlots: true, state: peer.sync ? "ready" : "unreachable" })),
+        others.map((peer) => ({ shard: peer.number, hasSlots: true, isReachable: Boolean(peer.sync), isOlder: false })),
       copyOf: (number) => {
         const peer = this.#shards[number] as Shard;
         return copyOf(peer, (work) => this.#request(shard, peer, work));

@@ -63,8 +63,8 @@ export class SharedSettings {
 
   /** A shard gets its first slots only once it has the settings, and gives up its last only if no setting is lost. */
   addBlockers(blockers: MoveBlockers): MoveBlockers {
-    const sync = this.#activeSync;
-    if (!sync) return blockers;
+    const { sync, stored } = this.#settings;
+    if (!sync || !this.#shards.isOn || stored.isUpgrading) return blockers;
     const { topology, ownedSlots } = this.#shards;
     const wanted = topology.wanted() ?? Number.POSITIVE_INFINITY;
     const isLeaving = ownedSlots > 0 && topology.shard >= wanted;
@@ -99,8 +99,7 @@ export class SharedSettings {
       const isReachable = this.#statuses.isReachable(shard) && (status?.record?.storeId ?? storeId) === storeId;
       const hasSlots = owners.has(shard) || (!status && !areOwnersKnown);
       if (shard === topology.shard || !(hasSlots || isReachable)) return [];
-      if (status?.record && !status.sharesSettings) return [{ shard, hasSlots, state: "older" }];
-      return [{ shard, hasSlots, state: isReachable ? "ready" : "unreachable" }];
+      return [{ shard, hasSlots, isReachable, isOlder: status?.record !== undefined && !status.sharesSettings }];
     });
   }
 }

@@ -18,7 +18,7 @@ import type { LongScript } from "../scripts/long-script.ts";
 import type { Command, PlanCommand, SessionCommand } from "../session/command.ts";
 import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
-import { planChanges, runEverywhere, sharedSetting } from "../session/setting-changes.ts";
+import { awaitingDeletions, planChanges, runEverywhere, sharedSetting } from "../session/setting-changes.ts";
 import { container, type Subcommands } from "./container.ts";
 import { luaCommand, type Prepare } from "./lua-command.ts";
 import { ScriptCalls } from "./script-calls.ts";
@@ -26,6 +26,7 @@ import { countedKeysIn, keysAndArguments, resolver } from "./scripts.ts";
 
 const TOO_MANY_NODES = `all libraries together may have ${MAX_NODES} expressions and statements`;
 
+const NOT_FOUND = new ReplyError("ERR Library not found");
 const BAD_PAYLOAD = new ReplyError("ERR failed loading the given functions payload");
 
 type Handler = (session: Session, args: Args, context: ExecutionContext) => Reply | CommandResult;
@@ -66,6 +67,11 @@ function save(
     if (current.libraries.get(name)?.code !== after.get(name)?.code) names.add(name);
   const changes = [...names].map((name): MetadataChange => [name, after.get(name)?.code]);
   return { reply, ...planChanges(session, context, "libraries", changes) };
+}
+
+function replaceAll(session: Session, context: ExecutionContext, libraries: readonly FunctionLibrary[]): CommandResult {
+  const result = save(session, context, libraries, OK, libraries);
+  return result.reply === OK ? awaitingDeletions(session, context, result, { kind: "libraries" }) : result;
 }
 
 /** Adds libraries, replacing those of the same name. Throws if two libraries would define the same function. */
@@ -115,7 +121,8 @@ export function libraryToRestore({ server }: Session, args: Args): Operation | R
 const remove: Handler = (session, args, context) => {
   const current = librariesOf(session, context);
   const name = at(args, 1).toString("latin1");
-  if (!current.libraries.has(name) && !isRepeated(session, context, name)) throw refusal("Library not found");
+  if (!current.libraries.has(name) && !isRepeated(session, context, name))
+    return awaitingDeletions(session, context, asCommandResult(NOT_FOUND), { kind: "libraries", name });
   const rest = [...current.libraries.values()].filter((library) => library.name !== name);
   return save(session, context, rest, OK, [{ name }]);
 };
@@ -124,7 +131,7 @@ const flush: Handler = (session, args, context) => {
   if (args.length > 2) throw wrongNumber(args);
   if (args[1] && !["SYNC", "ASYNC"].includes(keyword(args[1])))
     throw refusal("FUNCTION FLUSH only supports SYNC|ASYNC option");
-  return save(session, context, [], OK);
+  return replaceAll(session, context, []);
 };
 
 /** FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE] */
@@ -207,7 +214,7 @@ const restore: Handler = (session, args, context) => {
   });
   const added = mergeLibraries([], compiled);
   const current = librariesOf(session, context);
-  if (policy === "FLUSH") return save(session, context, added, OK, added);
+  if (policy === "FLUSH") return replaceAll(session, context, added);
   const known =
     policy === "APPEND" &&
     added.find(({ name, code }) => current.libraries.has(name) && !isRepeated(session, context, name, code));

@@ -5,7 +5,7 @@
 import { OK, type Reply, ReplyError, SimpleString } from "../../reply.ts";
 import { type Item, idOf, type SettingKind, type SettingName } from "../../shards/settings/entry.ts";
 import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
-import { readSetting, type StoredItem } from "../../store/settings.ts";
+import { readSetting, type StoredItem, settingNames } from "../../store/settings.ts";
 import type { MaybePromise } from "../../turns.ts";
 import { type CommandResult, type ExecutionContext, fullNameOf } from "../command.ts";
 import type { ConfigChange } from "../settings/member-config.ts";
@@ -82,10 +82,26 @@ export function planChanges(
   if (kind !== "config" && !settings.stored.isShared)
     return { operations: metadata.changeNow(kind, changes, context), afterCommit: [] };
   const items = changes.map(([name, text]) => nextItem(context.space.parts, { kind, name, text, ...how }, context.now));
-  const remember = (): void => {
-    for (const item of items) unconfirmedOf(session).items.set(idOf(item), item);
-  };
-  return { operations: settings.stored.write(context.space, items), afterCommit: [remember] };
+  return { operations: settings.stored.write(context.space, items), afterCommit: [() => remember(session, items)] };
+}
+
+function remember(session: Session, items: readonly Item[]): void {
+  for (const item of items) unconfirmedOf(session).items.set(idOf(item), item);
+}
+
+/** Makes the reply also wait for earlier deletions, of `name` or else of all names, since a shard may have missed them. */
+export function awaitingDeletions(
+  session: Session,
+  { space: { parts } }: ExecutionContext,
+  result: CommandResult,
+  { kind, name }: { readonly kind: SettingKind; readonly name?: string },
+): CommandResult {
+  const { sync, stored } = session.server.settings;
+  if (!sync?.hasPeers || !stored.isShared) return result;
+  const tombstones = (name === undefined ? settingNames(parts, kind) : [name].filter(isStorable))
+    .map((deleted) => readSetting(parts, { kind, name: deleted }))
+    .filter(({ stamp, text }) => stamp && !text);
+  return { ...result, afterCommit: [...(result.afterCommit ?? []), () => remember(session, tombstones)] };
 }
 
 /** Runs a command that uses `planChanges`, again if need be. */
@@ -95,7 +111,7 @@ export async function runEverywhere(session: Session, run: () => Promise<Reply>)
   let reply: Reply = null;
   const outcome = await settings.commitEverywhere(async () => {
     const latest = await run();
-    if (reply === null || latest instanceof ReplyError) reply = latest;
+    if (reply === null || reply instanceof ReplyError || latest instanceof ReplyError) reply = latest;
     return takeAll(unconfirmedOf(session).items);
   });
   return unlessIncomplete(reply, caveatOf(outcome));

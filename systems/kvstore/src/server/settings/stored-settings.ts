@@ -15,6 +15,7 @@ import {
   type Version,
 } from "../../shards/settings/entry.ts";
 import { firstBatch, type Index, type SettingsCopy } from "../../shards/settings/sync.ts";
+import { unlessDamaged } from "../../store/damage.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { Keyspace, ReadablePartsTable } from "../../store/keyspace.ts";
 import { type MetadataChange, readMetadata } from "../../store/metadata.ts";
@@ -28,8 +29,9 @@ import {
   stampRowOf,
   versionOfSettings,
 } from "../../store/settings.ts";
+import { SETTINGS_VERSION } from "../../store/versions.ts";
 import { inTurns, mapInSteps, type Steps } from "../../turns.ts";
-import { canReadNow, checkSettingsFormat, checkWritable, failureReply } from "../access.ts";
+import { canReadNow, checkSettingsFormat, checkVersions, checkWritable, failureReply } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";
 import type { MetadataWriter } from "../metadata.ts";
 import type { Proposer } from "../proposer.ts";
@@ -63,6 +65,13 @@ export class StoredSettings implements SettingsCopy {
   get isShared(): boolean {
     const { backend } = this.#options;
     return activeShards(backend) !== undefined && !backend.store.isRestoring && !checkSettingsFormat(backend);
+  }
+
+  /** Whether a member of this shard is older, or has yet to show that it is not. Unreadable data is no sign of either. */
+  get isUpgrading(): boolean {
+    const { backend } = this.#options;
+    if (checkVersions(backend, SETTINGS_VERSION)) return true;
+    return !backend.store.isRestoring && unlessDamaged(() => checkSettingsFormat(backend)) !== undefined;
   }
 
   /** Records that all members know stamps, so that a later primary need not hear from all of them again. */

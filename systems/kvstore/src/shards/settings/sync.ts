@@ -41,9 +41,12 @@ export interface Peer {
   readonly shard: number;
   /** Also true while that is not known. */
   readonly hasSlots: boolean;
-  /** `older`: some of its members run a version whose shards keep their settings apart. */
-  readonly state: "ready" | "older" | "unreachable";
+  readonly isReachable: boolean;
+  /** Whether, when it was last heard, some of its members ran a version whose shards keep their settings apart. */
+  readonly isOlder: boolean;
 }
+
+const isReady = ({ isReachable, isOlder }: Peer): boolean => isReachable && !isOlder;
 
 export interface SyncPorts {
   readonly own: SettingsCopy & { forget(tombstones: readonly Entry[]): Promise<unknown> };
@@ -123,7 +126,7 @@ export class SettingsSync {
   /** Whether this primary has pulled from a shard that has slots, and so has every confirmed change. */
   get isInformed(): boolean {
     const owners = this.#owners;
-    return owners.length === 0 || owners.some(({ shard, state }) => state === "older" || this.#pulled.has(shard));
+    return owners.length === 0 || owners.some(({ shard, isOlder }) => isOlder || this.#pulled.has(shard));
   }
 
   get hasPeers(): boolean {
@@ -131,7 +134,7 @@ export class SettingsSync {
   }
 
   get isUpgrading(): boolean {
-    return this.#owners.some(({ state }) => state === "older");
+    return this.#owners.some(({ isOlder }) => isOlder);
   }
 
   /** Whether other shards may have another text than `own`, which an edit here must not overwrite. */
@@ -162,7 +165,8 @@ export class SettingsSync {
 
   /** Pushes committed changes to all other shards. If they are overruled, it fetches the winners. Never rejects. */
   async spread(items: readonly Item[]): Promise<SpreadOutcome> {
-    const peers = this.#ports.peers().filter(({ state }) => state !== "older");
+    // An older shard that has fallen silent may have been upgraded since.
+    const peers = this.#ports.peers().filter(({ isOlder, isReachable }) => !(isOlder && isReachable));
     const results = await Promise.all(peers.map(({ shard }) => this.#pushUntilConfirmed(shard, items)));
     const behind = peers.filter((_, i) => results[i] === "behind").map(({ shard }) => shard);
     return { behind, isOverruled: results.includes("overruled") };
@@ -176,7 +180,7 @@ export class SettingsSync {
       const peer = peers().find((other) => other.shard === shard);
       // A shard without slots may have been removed. It pulls before it gets any.
       if (!peer?.hasSlots) return "confirmed";
-      if (peer.state !== "ready" || now() >= deadline) return result;
+      if (!isReady(peer) || now() >= deadline) return result;
     }
   }
 
@@ -246,7 +250,7 @@ export class SettingsSync {
   #peersDue(ageMs: number): readonly Peer[] {
     const isDue = ({ shard, hasSlots }: Peer): boolean =>
       this.#ageOf(shard) >= ageMs || this.#pulled.get(shard)?.hasSlots !== hasSlots;
-    return this.#ports.peers().filter((peer) => peer.state === "ready" && isDue(peer));
+    return this.#ports.peers().filter((peer) => isReady(peer) && isDue(peer));
   }
 
   #ageOf(shard: number): number {
