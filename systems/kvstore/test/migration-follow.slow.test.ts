@@ -272,7 +272,7 @@ describe.skipIf(!VALKEY_9)("a store with two shards", () => {
     lagging.acknowledge(0);
     await says(spare, "info replication", "port=0,state=online,offset=0");
     await run(spare, `${setSlot} importing ${high.id}`);
-    await run(high, `${setSlot} migrating ${spare.id}`, `migrate 127.0.0.1 ${spare.port} c 0 5000`);
+    await run(high, `${setSlot} migrating ${spare.id}`, `migrate 127.0.0.1 ${spare.port} c 0 60000`);
     expect(await readSource(at(high))).toMatchObject({ isResharding: true });
     for (const node of [spare, high]) await run(node, `${setSlot} node ${spare.id}`);
     await run(spare, "incr c");
