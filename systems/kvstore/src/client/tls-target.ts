@@ -1,6 +1,7 @@
 /** Derives the CLI's TLS configuration from its flags and environment variables. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { readTextSync } from "@coracle/base/text";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { SECRET_FILES } from "../tls/policy.ts";
 
@@ -75,7 +76,7 @@ function membersFiles({ KVSTORE_TLS_DIR: dir, ...env }: NodeJS.ProcessEnv): Pem 
 
 function read(file: string | undefined): string | undefined {
   try {
-    return file === undefined ? undefined : readFileSync(file, "utf8");
+    return file === undefined ? undefined : readTextSync(file);
   } catch (cause) {
     throw new KvStoreError("bad-config", `A file for TLS can't be read: ${messageOf(cause)}`, { cause });
   }
