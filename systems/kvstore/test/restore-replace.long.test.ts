@@ -95,6 +95,8 @@ describe("restore --replace on one server", () => {
     const answers = {
       BEGIN: "*2\r\n$2\r\nid\r\n:1000\r\n",
       SELECT: "-ERR DB index is out of range\r\n",
+      FREEZE: "+OK\r\n",
+      RENEW: "+OK\r\n",
       DBSIZE: ":0\r\n",
     };
     const server = createServer((socket) => {

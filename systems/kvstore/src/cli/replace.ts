@@ -7,6 +7,7 @@ import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Client, callOnce, countKeys, followRedirects, type Target } from "../client/client.ts";
+import { type SendFreeze, whileFrozen } from "../client/freeze.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { collectionIdIn } from "../store/collections/head.ts";
 import { collectionIdOf } from "../store/collections/parts.ts";
@@ -43,9 +44,10 @@ export async function replaceAll(options: ReplaceOptions): Promise<string | unde
   try {
     await followRedirects(options.target, async (client, primary) => {
       const commitCommand = await stageRestore(client, options.send);
-      // Make the copy as late as possible, so that it includes what others have written meanwhile.
       await removeSafetyCopy(safetyCopy);
-      safetyCopy = (await countKeys(client)) > 0 ? await saveSafetyCopy(primary, options.dir) : undefined;
+      await whileFrozen(options.dir === false ? [] : [freezerOf(client, commitCommand)], async () => {
+        safetyCopy = (await countKeys(client)) > 0 ? await saveSafetyCopy(primary, options.dir) : undefined;
+      });
       await commitRestore(client, commitCommand, () => callOnce(options.target, ...commitCommand), options.timeoutMs);
     });
     return safetyCopy;
@@ -66,6 +68,11 @@ export async function stageRestore(client: Client, send: ReplaceOptions["send"])
   await send((word, words) => client.callAll([["REPLACEMENT", word, id, String(parts++), ...words]]), maxBytes);
   return ["REPLACEMENT", "FINISH", id, String(parts)];
 }
+
+export const freezerOf =
+  (client: Client, [, , id = ""]: CommitCommand): SendFreeze =>
+  (step) =>
+    client.call("REPLACEMENT", step, id);
 
 export const saveSafetyCopy = async (
   target: Target,

@@ -5,7 +5,8 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, callOnce, type Target } from "../client/client.ts";
-import { KvStoreError, messageOf } from "../errors.ts";
+import { unlessUnknown, whileFrozen } from "../client/freeze.ts";
+import { KvStoreError } from "../errors.ts";
 import type { Layout, ShardLayout } from "../server/cluster/layout.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
 import type { ReshardProgress } from "../shards/types.ts";
@@ -13,6 +14,7 @@ import {
   asSentence,
   type CommitCommand,
   commitRestore,
+  freezerOf,
   type ReplaceOptions,
   removeSafetyCopy,
   saveSafetyCopy,
@@ -107,9 +109,13 @@ export async function replaceInShards(
     );
     if (only !== undefined) await keepSettings(shards[0] as PausedShard, commitCommands[0] as CommitCommand);
     const mayLackSlots = only !== undefined || shards.some(({ adopts }) => adopts);
-    safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir, mayLackSlots) : undefined;
+    const freezers = shards.map(({ client }, i) => freezerOf(client, commitCommands[i] as CommitCommand));
+    await whileFrozen(dir === false ? [] : freezers, async () => {
+      safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir, mayLackSlots) : undefined;
+    });
     if (only !== undefined) await shards[0]?.client.call("CLIENT", "PAUSE", String(MAX_WRITE_PAUSE_MS), "WRITE");
   } catch (error) {
+    await removeSafetyCopy(safetyCopy);
     throw unchangedError(error);
   }
   const outcomes = await Promise.allSettled(
@@ -130,9 +136,7 @@ export async function replaceInShards(
 
 /** A server that does not know the subcommand does not share its settings either. */
 async function keepSettings({ client }: PausedShard, [, , id = ""]: CommitCommand): Promise<void> {
-  await client.call("REPLACEMENT", "SINGLE-SHARD", id).catch((error: unknown) => {
-    if (!messageOf(error).includes("unknown subcommand")) throw error;
-  });
+  await client.call("REPLACEMENT", "SINGLE-SHARD", id).catch(unlessUnknown);
 }
 
 export const resumeWriters = ({ primary }: PausedShard): Promise<unknown> => callOnce(primary, "CLIENT", "UNPAUSE");

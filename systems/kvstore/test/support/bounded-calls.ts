@@ -91,7 +91,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "a dry run of all their writes together": ["exec", "restore", "evalsha"],
   "their request, and the meter of each step of a restore": of(
     "replacement",
-    "hold begin part more rows parts more-part single-shard split-strings do finish",
+    "hold begin part more rows parts more-part single-shard split-strings do freeze renew finish",
   ),
   "their request, and the memory of a dry run": of("import", "begin restart apply note finish abort status read"),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],

@@ -39,6 +39,7 @@ import type { Session } from "../session/session.ts";
 import { keepPresent, stampRestored } from "../settings/restore.ts";
 import { container, type Subcommands } from "./container.ts";
 import { findRestoreCommand } from "./dumps.ts";
+import { checkFrozen, freeze, renewFreeze } from "./freeze.ts";
 import { libraryToRestore } from "./functions.ts";
 
 const RETRY_MS = 250;
@@ -144,8 +145,19 @@ const committing =
 /** Each server's last restore, the only one that can finish. Not kept per client: FINISH may come from any. */
 const lastRestores = new WeakMap<
   ServerContext,
-  { readonly id: string; readonly sent: Set<MetadataKind>; isSingleShard?: boolean }
+  { readonly id: string; readonly sent: Set<MetadataKind>; isSingleShard?: boolean; needsFreeze?: boolean }
 >();
+
+function freezeWrites(session: Session, [, id]: Args): Promise<Reply> {
+  const last = lastRestores.get(session.server);
+  if (last?.id === String(id)) last.needsFreeze = true;
+  return freeze(session, String(id));
+}
+
+function checkSafetyCopy(server: ServerContext, id: string): ReplyError | undefined {
+  const last = lastRestores.get(server);
+  return last?.id === id && last.needsFreeze ? checkFrozen(server, id) : undefined;
+}
 
 async function markSingleShard({ server }: Session, [, id]: Args): Promise<Reply> {
   const last = lastRestores.get(server);
@@ -184,16 +196,20 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
 /** Commits the kept metadata and the last step in one log entry. If only one were logged, a retry would fail. */
 async function finish(session: Session, args: Args): Promise<Reply> {
   await session.server.router?.afterHandover();
-  const refusal = checkWritable(session.server.backend, undefined);
-  if (refusal) return refusal;
   const [id, parts] = [String(args[1]), Number(args[2])];
+  const refusal = checkWritable(session.server.backend, undefined) ?? checkSafetyCopy(session.server, id);
+  if (refusal) return refusal;
   const metadata = metadataToKeep(session, id, parts);
   const outdatedRefusal = metadata.length > 0 ? session.server.metadata.refusal() : undefined;
   if (outdatedRefusal) return outdatedRefusal;
   const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
   const adoption = args.length > 3 ? planAdoption(session.server.backend, id, args.slice(3)) : [];
   if (adoption instanceof ReplyError) return adoption;
+  // From here on, only the log knows the outcome, and a retry must ask it.
+  const restore = lastRestores.get(session.server);
+  if (restore?.id === id) restore.needsFreeze = false;
   const replies = await session.commitAll([...metadata, last, ...adoption]);
+  session.server.pause.endFreeze(id);
   const reply = replies[metadata.length] ?? replies.at(-1) ?? null;
   if (!(reply instanceof ReplyError) && session.restoreId === String(args[1])) session.restoreId = undefined;
   return reply;
@@ -240,6 +256,9 @@ const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise
   DO: { arity: -6, run: runCommands },
   /** `id`: says that the other shards are not restored, so the store keeps its users and function libraries. */
   "SINGLE-SHARD": { arity: 3, run: markSingleShard },
+  /** `id`: makes other writers wait, for a safety copy (freeze.ts). RENEW extends that, and fails if it has ended. */
+  FREEZE: { arity: 3, run: freezeWrites },
+  RENEW: { arity: 3, run: (session, [, id]) => renewFreeze(session, String(id)) },
   /** `id parts [epoch (first last)+]`, with slots to adopt. A client may repeat this on any connection. */
   FINISH: { arity: -4, run: finish },
 };

@@ -7,14 +7,29 @@ import type { QueuedCommand } from "./transaction.ts";
 
 export type PauseMode = "writes" | "all";
 
+/** Holds back all writes but those of restores and imports (commands/freeze.ts). It ends with its session. */
+export interface Freeze {
+  readonly id: string;
+  readonly epoch: number;
+  readonly session: Session;
+}
+
+const PASSES_FREEZE = new Set(["replacement", "import"]);
+
 export class ClientPause {
+  #freeze: Freeze | undefined;
+  #freezeTimer: NodeJS.Timeout | undefined;
   #paused: PauseMode | undefined;
   #endsAt = 0;
   #timer: NodeJS.Timeout | undefined;
   #waiting = new Map<Session, () => void>();
 
   get isOn(): boolean {
-    return this.#paused !== undefined;
+    return this.#paused !== undefined || this.#freeze !== undefined;
+  }
+
+  get freeze(): Freeze | undefined {
+    return this.#freeze;
   }
 
   /** How many clients wait for the end of the pause. */
@@ -35,6 +50,25 @@ export class ClientPause {
     clearTimeout(this.#timer);
     this.#paused = undefined;
     this.#endsAt = 0;
+    this.#resumeAll();
+  }
+
+  /** Takes the place of an earlier one. */
+  beginFreeze(freeze: Freeze, ms: number): void {
+    clearTimeout(this.#freezeTimer);
+    this.#freeze = freeze;
+    this.#freezeTimer = setTimeout(() => this.endFreeze(freeze.id), ms).unref();
+  }
+
+  endFreeze(id: string): void {
+    if (this.#freeze?.id !== id) return;
+    clearTimeout(this.#freezeTimer);
+    this.#freeze = undefined;
+    this.#resumeAll();
+  }
+
+  /** Those that are still held wait again. */
+  #resumeAll(): void {
     const waiting = this.#waiting;
     this.#waiting = new Map();
     for (const resume of waiting.values()) resume();
@@ -51,6 +85,7 @@ export class ClientPause {
 
   /** Like `holds`, for the commands of a transaction. */
   holdsAny(session: Session, commands: readonly QueuedCommand[]): boolean {
+    if (this.#freeze && commands.some((queued) => isFrozen(session, queued))) return true;
     if (this.#paused !== "writes") return this.#paused === "all";
     // A shard's restore pauses the other writers for its last step.
     if (session.movePause && session.restoreId !== undefined) return false;
@@ -71,5 +106,9 @@ export class ClientPause {
   forget(session: Session): void {
     this.#waiting.get(session)?.();
     this.#waiting.delete(session);
+    if (this.#freeze?.session === session) this.endFreeze(this.#freeze.id);
   }
 }
+
+const isFrozen = (session: Session, { command, args }: QueuedCommand): boolean =>
+  !PASSES_FREEZE.has(command.name) && mayWrite(session, command, args);
