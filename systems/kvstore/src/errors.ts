@@ -56,6 +56,10 @@ export class KvStoreError extends Error {
   }
 }
 
+/** `why` is one or more sentences. */
+export const unchangedRefusal = (why: string): KvStoreError =>
+  new KvStoreError("refused", `${why} Nothing was changed.`);
+
 export const newerVersion = (what: string): KvStoreError =>
   new KvStoreError(
     "newer-version",

@@ -1,7 +1,7 @@
 /** What runs beside the follower of a migration: check, compare, cutover, abort, the agent and the command line. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort, programIn, until } from "@coracle/testing";
+import { eventually, freePort, programIn, until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { findSource } from "../src/cli/migrate/source.ts";
 import { runProgram } from "../src/cli/program.ts";
@@ -16,10 +16,12 @@ import { cutover } from "../src/migration/cutover/cutover.ts";
 import { cutoverWithoutSource } from "../src/migration/cutover/without-source.ts";
 import { fence, noteFence } from "../src/migration/fence.ts";
 import { ImportClient } from "../src/migration/import-client.ts";
+import { admitSource } from "../src/migration/same-source.ts";
 import { openStoreSide } from "../src/migration/sides.ts";
 import { askSource } from "../src/migration/source.ts";
 import { readMigrationStatus, statusOf } from "../src/migration/status.ts";
 import { openRedis, parseRedisUrl } from "../src/redis/connection.ts";
+import { Proposer } from "../src/server/proposer.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { SETUP_COMMANDS } from "./support/every-type.ts";
 import { sharedSolo, tempDir } from "./support/fixtures.ts";
@@ -75,7 +77,11 @@ afterEach(() => void vi.restoreAllMocks());
 
 it("reads the source from a Secret's files, unless a flag or variable names it", () => {
   const dir = tempDir();
-  for (const [name, text] of Object.entries({ url: "rediss://mover@old\n", password: "p@ss \n", "ca.crt": "CA" }))
+  for (const [name, text] of Object.entries({
+    url: "\uFEFFrediss://mover@old\n",
+    password: "\uFEFFp@ss \r\n",
+    "ca.crt": "CA",
+  }))
     writeFileSync(join(dir, name), text);
   const env = { KVSTORE_SOURCE_DIR: dir };
   expect(findSource({}, env)).toEqual({
@@ -104,8 +110,14 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await expect(migrate("follow")).rejects.toThrow("not empty (keys: 1)");
     const following = migrate("follow", ...flags);
     await reachFollowing(solo.target);
-    await migrate("status", "--json");
-    expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ keys: 1, lagMs: expect.any(Number), isFenced: false });
+    await using other = await startSource();
+    for (const args of [["follow", "--dir", tempDir()], ["start"]])
+      await expect(
+        runProgram(["migrate", ...args, "--from", other.url, "--port", `${solo.target.port}`]),
+      ).rejects.toThrow(/is another server.*Nothing was changed/);
+    const measured = () => lines.find((line) => line.includes('"lagMs"'));
+    await until(() => migrate("status", "--json").then(measured));
+    expect(JSON.parse(measured() ?? "")).toMatchObject({ keys: 1, lagMs: expect.any(Number), isFenced: false });
     expect([await migrate("compare"), await migrate("cutover", "--max-pause", "30000"), await following]).toEqual([
       0, 0, 0,
     ]);
@@ -114,6 +126,56 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     );
     await expect(migrate("follow", ...flags)).rejects.toThrow("The cutover is done");
     expect(await send(solo.server.port, ["get", "a"], ["exists", "old"])).toEqual(["$1 1", ":0"]);
+  });
+
+  it("admits a second follower only for the same source, or its successor", async () => {
+    await using redis = await startSource();
+    await using replica = await startSource(`--replicaof 127.0.0.1 ${redis.port}`);
+    await using following = await follow(redis, solo.target);
+    await replica.says("info replication", "master_link_status:up");
+    await admitSource(sidesOf(replica));
+    await replica.run("replicaof no one");
+    await reachFollowing(solo.target);
+    await expect(admitSource(sidesOf(replica))).rejects.toThrow(/is another server.*stop its follower first/);
+    await following.stop();
+    await admitSource(sidesOf(redis));
+    await admitSource(sidesOf(replica));
+    beforeCalls((line) => line === "INFO" && Promise.reject(new KvStoreError("connection", "It is down.")));
+    await admitSource(sidesOf(redis));
+    await using other = await startSource();
+    await expect(admitSource(sidesOf(other))).rejects.toThrow("It is down. This store is migrating from");
+  });
+
+  it("sees a follower whose batch is slow to arrive, or to be applied", async () => {
+    await using redis = await startSource();
+    await using following = await follow(redis, solo.target);
+    const { callEach } = Client.prototype;
+    let arrive: (() => void) | undefined;
+    vi.spyOn(Client.prototype, "callEach").mockImplementation(async function (this: Client, requests) {
+      if (requests[0]?.[1] === "APPLY" && !arrive)
+        await new Promise<void>((resolve) => {
+          arrive = resolve;
+        });
+      return callEach.call(this, requests);
+    });
+    await redis.run("set a 1");
+    await until(async () => arrive && (await following.heartbeat())?.lagBytes);
+
+    const { propose } = Proposer.prototype;
+    const queued: (() => void)[] = [];
+    vi.spyOn(Proposer.prototype, "propose").mockImplementation(function (this: Proposer, ...args) {
+      queued.push(() => propose.apply(this, args));
+    });
+    arrive?.();
+    const shard = following.shards[0] as ImportClient;
+    const status = await eventually(
+      () => shard.status(),
+      ({ nowMs, lastBatchAtMs }) => lastBatchAtMs === nowMs,
+    );
+    vi.restoreAllMocks();
+    for (const run of queued) run();
+    const nowMs = status.nowMs + 60_000;
+    expect(statusOf([{ ...status, nowMs, lastBatchAtMs: nowMs }]).phase).toBe("following");
   });
 
   it("names what won't work beforehand", async () => {
@@ -257,7 +319,7 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     await until(async () => (await readMigrationStatus(solo.target)).phase === "receiving");
     const stopping = new AbortController();
     const onWait = (phase: string) => stopping.abort(new Error(`waits while ${phase}`));
-    const options = { ...sidesOf(redis), maxPauseMs: 30, waitMs: 5000, signal: stopping.signal, onWait };
+    const options = { ...sidesOf(redis), maxPauseMs: 30, signal: stopping.signal, onWait };
     await expect(cutover(options)).rejects.toThrow(/waits while receiving.*the source takes writes/s);
   });
 
@@ -281,18 +343,21 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
   });
 
   it("has an agent that follows once for each request, also if that fails", async () => {
-    await using redis = await startSource();
-    await using _ = await follow(redis, solo.target);
+    await beginMigration({ target: solo.target, source: "a test", replace: true });
+    const status = vi.spyOn(ImportClient.prototype, "status");
     const [stopping, target] = [new AbortController(), vi.fn(() => solo.target)];
     const fail = vi.fn(() => Promise.reject(new KvStoreError("refused", "no")));
     const agent = runAgent({ target, follow: fail, onProblem: () => {}, signal: stopping.signal });
     for (const skipsUnsupported of [false, true]) {
       await requestFollower({ ...solo.target, timeoutMs: 0 }, { skipsUnsupported });
-      const polls = target.mock.calls.length;
-      await until(() => target.mock.calls.length > polls + 1);
+      const polls = status.mock.calls.length;
+      await until(() => status.mock.calls.length > polls + 1);
     }
     stopping.abort();
     await agent;
+    await abortMigration(solo.target);
+    // It connects again only after a failure.
+    expect(target.mock.calls.length).toBeLessThanOrEqual(3);
     expect(fail.mock.calls).toMatchObject([[{ skipsUnsupported: false }], [{ skipsUnsupported: true }]]);
   });
 });

@@ -18,15 +18,15 @@ describe.skipIf(isQuickRun)("the simulation detects a follower that", () => {
 
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, file: string, from: string, to: string, RegExp, number?]>([
-    ["repeats a shard's last command", "replay", ") < commands.offset", ") <= commands.offset", DIFFERS],
+    ["repeats a shard's last command", "replay", ") < commands.offset", ") <= commands.offset", DIFFERS, 10],
     ["forgets the selected database", "replay", "this.database = database", "this.database = 0", DIFFERS],
-    ["adds to a half-copied key", "load-dump", "this.#resumeAt[shard] === this.#keys", "false", DIFFERS, 6],
-    ["resumes at the highest position", "resume", "offset: lowest.offset", "offset: highest.offset", /differs|never/],
+    ["adds to a half-copied key", "load-dump", "this.#resumeAt[shard] === this.#keys", "false", DIFFERS, 16],
+    ["resumes at the highest position", "resume", "offset: lowest.offset", "offset: highest.offset", DIFFERS],
     ["trusts PSYNC after a failover", "resume", "Math.max(from.offset, highestOffset)", "from.offset", DIFFERS, 2],
     ["trusts its spool after another follower", "resume", "position.spool !== spool.id", "false", DIFFERS, 6],
-    ["never uses its spool again", "resume", "spool?.copy === copy", "false", /without need/, 7],
-    ["takes keys of another node's slots", "router", "this.#isSourceSlot[slot]", "true", DIFFERS, 112],
-    ["flushes all for one node of a cluster", "router", "!this.#isWholeSource", "false", DIFFERS, 6],
+    ["never uses its spool again", "resume", "spool?.copy === copy", "false", /without need/, 16],
+    ["takes keys of another node's slots", "router", "this.#isSourceSlot[slot]", "true", DIFFERS, 120],
+    ["flushes all for one node of a cluster", "router", "!this.#isWholeSource", "false", DIFFERS, 16],
     ["acknowledges what is only spooled", "stream", "0 : writer.lowest.offset", "0 : spool.label.offset", /too early/],
     ["stays with a former primary", "receiver", "this.source) this.disconnect()", "this.source) {}", /never caught up/],
     [
@@ -35,7 +35,7 @@ describe.skipIf(isQuickRun)("the simulation detects a follower that", () => {
       "shards.entries()",
       "[...shards.entries()].reverse()",
       /finished store/,
-      36,
+      49,
     ],
   ])("%s", async (_, file, from, to, finding, firstSeed = 1) => {
     const url = new URL("./support/migration-sim/world.ts", import.meta.url);

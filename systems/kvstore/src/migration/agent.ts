@@ -7,7 +7,7 @@ import type { Target } from "../client/client.ts";
 import { messageOf } from "../errors.ts";
 import { randomId } from "./begin.ts";
 import { FOLLOWER_NOTE } from "./progress.ts";
-import { openStoreSide } from "./sides.ts";
+import { openStoreSide, type StoreSide } from "./sides.ts";
 
 export interface FollowRequest {
   readonly skipsUnsupported: boolean;
@@ -41,11 +41,14 @@ export async function runAgent({ target, follow, onProblem, signal }: AgentOptio
   let [served, problem]: (string | undefined)[] = [];
   do {
     try {
-      const request = await readRequest(target());
-      problem = undefined;
-      if (request === undefined || request === served) continue;
-      served = request;
-      await follow(JSON.parse(request) as FollowRequest);
+      await using store = await openStoreSide(target());
+      do {
+        const request = await readRequest(store);
+        problem = undefined;
+        if (request === undefined || request === served) continue;
+        served = request;
+        await follow(JSON.parse(request) as FollowRequest);
+      } while (await pause(POLL_MS, signal));
     } catch (error) {
       if (messageOf(error) !== problem) onProblem(messageOf(error));
       problem = messageOf(error);
@@ -53,8 +56,7 @@ export async function runAgent({ target, follow, onProblem, signal }: AgentOptio
   } while (await pause(POLL_MS, signal));
 }
 
-async function readRequest(target: Target): Promise<string | undefined> {
-  await using store = await openStoreSide(target);
+async function readRequest(store: StoreSide): Promise<string | undefined> {
   const { record } = await store.first.status();
   return record?.phase === "importing" ? record.notes[REQUEST_NOTE]?.text : undefined;
 }

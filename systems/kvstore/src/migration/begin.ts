@@ -1,15 +1,19 @@
 /** Puts all shards of a store into import mode. */
 import { randomBytes } from "node:crypto";
 import type { Target } from "../client/client.ts";
-import { KvStoreError } from "../errors.ts";
+import { whileFrozen } from "../client/freeze.ts";
+import { unchangedRefusal } from "../errors.ts";
 import { type ImportClient, openImportClients } from "./import-client.ts";
+import { closeAll } from "./sides.ts";
 
 export interface BeginOptions {
   readonly target: Target;
   /** Shown to operators, so it must hold no password. */
   readonly source: string;
-  /** Deletes the keys that the store has. A safety copy is the caller's job. */
-  readonly replace?: boolean | undefined;
+  /** Deletes the keys that the store has. A function saves them first, while writers wait. */
+  readonly replace?: boolean | (() => Promise<unknown>) | undefined;
+  /** Called before a new migration changes anything, which it prevents by rejecting. */
+  readonly check?: () => Promise<unknown>;
 }
 
 export interface BegunMigration {
@@ -26,29 +30,33 @@ export async function beginMigration(options: BeginOptions): Promise<BegunMigrat
   try {
     return await beginOn(shards, options);
   } finally {
-    for (const shard of shards) await shard[Symbol.asyncDispose]();
+    await closeAll(shards);
   }
 }
 
 async function beginOn(shards: readonly ImportClient[], options: BeginOptions): Promise<BegunMigration> {
-  const { source, replace = false } = options;
+  const { source, check } = options;
   const states = await Promise.all(shards.map(async (shard) => ({ shard, ...(await shard.status()) })));
   const serving = states.filter(({ record }) => record?.phase !== "importing");
   const first = states[0]?.record;
   const running = first?.phase === "importing" ? first.id : undefined;
   if (!running && serving.length < shards.length) {
     const command = first?.phase === "finished" ? "cutover" : "abort";
-    throw refusal(`The last migration has not ended on all shards. Run: kvstore migrate ${command}`);
+    throw unchangedRefusal(`The last migration has not ended on all shards. Run \`kvstore migrate ${command}\`.`);
   }
   // Each shard checks this too, but the empty ones would have stopped serving by then.
   const keys = serving.reduce((sum, state) => sum + state.keys, 0);
   const remedy = running
     ? "The migration has begun on some shards only. Keep its safety copy, run `kvstore migrate abort`, and begin again"
-    : "To delete its data, add --replace";
-  if (keys > 0 && !replace) throw refusal(`The store is not empty (keys: ${keys}). ${remedy}`);
+    : "--replace FOLDER backs them up and deletes them";
+  // No safety copy can be made once a shard imports.
+  const replace = !running && options.replace;
+  if (keys > 0 && !replace) throw unchangedRefusal(`The store is not empty (keys: ${keys}). ${remedy}.`);
+  if (!running) await check?.();
   const id = running ?? randomId();
-  for (const { shard } of serving) await shard.begin(id, { source, replace });
+  const freezers = shards.map((shard) => shard.freezer(id));
+  const saves = typeof replace === "function";
+  if (saves) await whileFrozen(freezers, replace);
+  for (const { shard } of serving) await shard.begin(id, { source, replace: saves ? "frozen" : replace });
   return { id, isNew: !running };
 }
-
-const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why}. Nothing was changed.`);

@@ -5,14 +5,16 @@
  * Send `restart`, `finish` and `abort` to the first shard before the others, so that it decides a race between them.
  */
 import { Client, formatReply, type Target } from "../client/client.ts";
+import type { SendFreeze } from "../client/freeze.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Words } from "../rdb/commands.ts";
+import { layoutAt } from "../read-layout.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { type ImportCommand, type ImportStatus, packCommands } from "../server/import/protocol.ts";
 import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
 import type { ImportRecord, Stamped } from "../store/import-record.ts";
 import type { ImportRefusal } from "../store/import-steps.ts";
-import { isTransientReply, layoutAt, type RetryOptions, ShardLink, withRetries } from "./shard-link.ts";
+import { isTransientReply, type RetryOptions, ShardLink, withRetries } from "./shard-link.ts";
 
 export type { ImportCommand, ImportRecord, ImportRefusal, ImportStatus, RetryOptions, Stamped };
 
@@ -63,10 +65,22 @@ export class ImportClient implements AsyncDisposable {
     return this.#link.run(statusAt);
   }
 
-  /** `replace` deletes all keys and function libraries, also those of an import that has finished. */
-  begin(id: string, options: { readonly source: string; readonly replace?: boolean | undefined }): Promise<void> {
+  /** Makes writers wait until this client is closed (client/freeze.ts). `id` is that of the import to come. */
+  freezer(id: string): SendFreeze {
+    return (step) => this.#link.run((client) => client.call("REPLACEMENT", step, id));
+  }
+
+  /**
+   * `replace` deletes all keys and function libraries, also those of an import that has finished. With `frozen`, only if
+   * the freeze has lasted.
+   */
+  begin(
+    id: string,
+    options: { readonly source: string; readonly replace?: boolean | "frozen" | undefined },
+  ): Promise<void> {
+    const mode = options.replace === "frozen" ? "REPLACE-FROZEN" : "REPLACE";
     const slots = this.#isSharded ? JSON.stringify(this.slots) : "";
-    return this.#step("BEGIN", id, options.source, slots, ...(options.replace ? ["REPLACE"] : []));
+    return this.#step("BEGIN", id, options.source, slots, ...(options.replace ? [mode] : []));
   }
 
   /** Drops keys, libraries and positions for a new copy. The notes stay. */

@@ -3,8 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { createSerialQueue } from "@coracle/base/async";
 import { Client, formatReply, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { layoutAt } from "../read-layout.ts";
 import { type Reply, ReplyError } from "../reply.ts";
-import type { Layout } from "../server/cluster/layout.ts";
 
 export interface RetryOptions {
   /** Ends all calls, which then reject with its reason. */
@@ -45,14 +45,6 @@ export async function withRetries<T>(options: RetryOptions, attempt: () => Promi
     }
     await delay(pauseMs);
   }
-}
-
-/** Undefined without shards. */
-export async function layoutAt(client: Client): Promise<Layout | undefined> {
-  const [reply = null] = await client.callEach([["CLUSTER", "LAYOUT"]]);
-  if (!(reply instanceof ReplyError)) return JSON.parse(formatReply(reply)) as Layout;
-  if (/^ERR (This instance has cluster support disabled|unknown)/.test(reply.message)) return undefined;
-  throw new KvStoreError("refused", reply.message);
 }
 
 export class ShardLink implements AsyncDisposable {

@@ -43,7 +43,7 @@ export interface MigrationStatus {
 const HALFWAY = "A cutover is running, or has left fences on the source that cutover or abort will lift.";
 
 export const MAX_MEASURED_LAG_MS = 3000;
-/** The follower reports each second, but its reports queue behind its batches. */
+/** The follower reports each second, but a report waits for the batch that the store is applying. */
 const MAX_SILENCE_MS = 5000;
 
 export async function readMigrationStatus(target: Target, source?: RedisAddress): Promise<MigrationStatus> {
@@ -76,13 +76,13 @@ export const wrongPhase = ({ message, problem }: MigrationStatus): KvStoreError 
   new KvStoreError("refused", `The store is not following the source. ${message} ${problem ?? ""}`.trim());
 
 function phaseOf(statuses: readonly ImportStatus[]): MigrationPhase {
-  const { record, nowMs } = statuses[0] as ImportStatus;
+  const { record, nowMs, lastBatchAtMs = 0 } = statuses[0] as ImportStatus;
   if (!statuses.some((status) => status.record?.phase === "importing")) return endedPhase(record?.phase);
   if (record?.phase !== "importing") return record?.phase === "finished" ? "finishing" : "aborting";
   const heartbeat = heartbeatOf(record);
   if (heartbeat?.problem?.isFatal) return "failed";
   if (!heartbeat || heartbeat.isStopped) return "stopped";
-  const lastSeenMs = Math.max(heartbeat.atMs, ...Object.values(record.positions).map(({ atMs }) => atMs));
+  const lastSeenMs = Math.max(heartbeat.atMs, lastBatchAtMs);
   if (nowMs - lastSeenMs > MAX_SILENCE_MS) return "stopped";
   return heartbeat.problem ? "retrying" : heartbeat.phase;
 }

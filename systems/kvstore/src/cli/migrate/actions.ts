@@ -1,6 +1,6 @@
 /** What the subcommands of `kvstore migrate` do. Results go to stdout, and progress to stderr. */
 import type { Target } from "../../client/client.ts";
-import { KvStoreError } from "../../errors.ts";
+import { KvStoreError, unchangedRefusal } from "../../errors.ts";
 import { requestFollower, runAgent } from "../../migration/agent.ts";
 import { beginMigration } from "../../migration/begin.ts";
 import { check } from "../../migration/check/check.ts";
@@ -10,8 +10,9 @@ import { cutover } from "../../migration/cutover/cutover.ts";
 import { cutoverWithoutSource } from "../../migration/cutover/without-source.ts";
 import { describeEvent } from "../../migration/follow/events.ts";
 import { follow } from "../../migration/follow/follow.ts";
-import { type Addresses, openStoreSide } from "../../migration/sides.ts";
-import { type MigrationStatus, readMigrationStatus, statusOf } from "../../migration/status.ts";
+import { admitSource } from "../../migration/same-source.ts";
+import type { Addresses } from "../../migration/sides.ts";
+import { readMigrationStatus } from "../../migration/status.ts";
 import { addressOf } from "../../redis/connection.ts";
 import { saveSafetyCopy } from "../replace.ts";
 import {
@@ -71,7 +72,9 @@ export const ACTIONS = {
     return followSource(call, call.flags.skipUnsupported, stopSignal());
   },
   async start(call) {
-    const { phase } = await begin(call);
+    await begin(call);
+    await admitSource(addressesOf(call));
+    const { phase } = await readMigrationStatus(call.target());
     const isRunning = ["receiving", "copying", "following", "retrying"].includes(phase);
     const isFollowed =
       isRunning || (await requestFollower(call.target(), { skipsUnsupported: !!call.flags.skipUnsupported }));
@@ -137,27 +140,26 @@ export async function runAction(name: keyof typeof ACTIONS, call: Invocation): P
 
 const addressesOf = ({ flags, target }: Invocation): Addresses => ({ source: requireSource(flags), target: target() });
 
-/** Checks and begins a migration, unless it is under way. Resolves with the status before that. */
-async function begin(call: Invocation): Promise<MigrationStatus> {
+/** Checks and begins a migration, unless it is under way. */
+async function begin(call: Invocation): Promise<void> {
   const { source, target } = addressesOf(call);
   const { replace, force } = call.flags;
-  await using store = await openStoreSide(target);
-  const statuses = await store.statuses();
-  const status = statusOf(statuses);
+  const status = await readMigrationStatus(target);
   // A follower that is restarted with the same flags must not replace the store that has taken over.
   if (status.phase === "finished")
-    throw refusal(`${status.message} To discard its data and migrate anew, run FLUSHALL on each shard.`);
-  const isNew = statuses.every(({ record }) => record?.phase !== "importing");
-  if (isNew) {
-    if (status.keys > 0 && !replace)
-      throw refusal(`The store is not empty (keys: ${status.keys}). --replace FOLDER backs them up and deletes them.`);
-    const findings = (await check({ source, target, isQuick: true })).findings;
-    for (const finding of findings) note(findingLine(finding));
-    if (findings.some(isError) && !force) throw refusal("The check found errors. To begin all the same, add --force.");
-    if (replace) note(`The present keys are saved in ${await saveSafetyCopy(target, replace)}.`);
-  }
-  await beginMigration({ target, source: addressOf(source), replace: isNew && Boolean(replace) });
-  return status;
+    throw unchangedRefusal(`${status.message} To discard its data and migrate anew, run FLUSHALL on each shard.`);
+  const save = (dir: string) => async () => note(`The present keys are saved in ${await saveSafetyCopy(target, dir)}.`);
+  await beginMigration({
+    target,
+    source: addressOf(source),
+    replace: replace ? save(replace) : false,
+    async check() {
+      const { findings } = await check({ source, target, isQuick: true });
+      for (const finding of findings) note(findingLine(finding));
+      if (findings.some(isError) && !force)
+        throw unchangedRefusal("The check found errors. To begin all the same, add --force.");
+    },
+  });
 }
 
 async function followSource(
@@ -167,8 +169,10 @@ async function followSource(
 ): Promise<Output> {
   const { dir, maxSpool, json } = call.flags;
   const report = progressReporter();
+  const addresses = addressesOf(call);
+  await admitSource(addresses, signal);
   const outcome = await follow({
-    ...addressesOf(call),
+    ...addresses,
     dir,
     maxSpoolBytes: maxSpool * 2 ** 20,
     skipsUnsupported,
@@ -199,7 +203,6 @@ function stopSignal(): AbortSignal {
   return stopping.signal;
 }
 
-const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);
 const note = (line: string): void => void process.stderr.write(`${line}\n`);
 const print = ({ flags }: Invocation, { json, lines }: Output): void =>
   void process.stdout.write(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);

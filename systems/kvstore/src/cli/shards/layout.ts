@@ -1,22 +1,17 @@
 /** Finds the shards of a kvstore through any of its members. */
 import { setTimeout as delay } from "node:timers/promises";
-import { callOnce, formatReply, type Target } from "../../client/client.ts";
-import { KvStoreError, messageOf } from "../../errors.ts";
+import { followRedirects, formatReply, type Target } from "../../client/client.ts";
+import { KvStoreError } from "../../errors.ts";
+import { layoutAt } from "../../read-layout.ts";
 import type { Reply } from "../../reply.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges } from "../../shards/slot.ts";
 import type { ShardMember } from "../../shards/topology.ts";
 
-/** The errors of a kvstore without the setting SHARDS, and of older versions. */
-const NO_SHARDS = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/;
-
 export const jsonIn = <T>(reply: Reply | undefined): T => JSON.parse(formatReply(reply ?? null)) as T;
 
 /** Undefined for a kvstore without shards. */
-export const readLayout = (target: Target): Promise<Layout | undefined> =>
-  callOnce(target, "CLUSTER", "LAYOUT").then(jsonIn<Layout>, (error: unknown) =>
-    NO_SHARDS.test(messageOf(error)) ? undefined : Promise.reject(error),
-  );
+export const readLayout = (target: Target): Promise<Layout | undefined> => followRedirects(target, layoutAt);
 
 export const targetAt = (target: Target, { id, client: { host, port } }: ShardMember): Target => ({
   ...target,

@@ -4,7 +4,7 @@
  * A shard gets the slots that it owns now, whoever had them in the backup. What a lost shard owned is written down
  * nowhere else, so its slots are found by a census: they are those that no shard owns while all are paused.
  */
-import { KvStoreError } from "../../errors.ts";
+import { KvStoreError, unchangedRefusal } from "../../errors.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
 import type { LostSlots } from "../../shards/types.ts";
@@ -55,12 +55,12 @@ export function planRestore<T extends ShardAnswer>(
   const chosen = answers.filter(({ shard }) => shard === (options.shard ?? shard));
   const owners = chosen.filter(({ slots }) => slots.length > 0);
   if (owners.length > 0 && (lost.length === 0 || options.shard !== undefined)) return owners;
-  if (lost.length === 0) throw refused(`Shard ${options.shard} has no slots, and none are lost.`);
+  if (lost.length === 0) throw unchangedRefusal(`Shard ${options.shard} has no slots, and none are lost.`);
   const [storeId, ...otherIds] = new Set(answers.map(({ view }) => view.storeId));
   if (!options.isCensus || storeId === undefined || otherIds.length > 0) return undefined;
   checkNoneAbsent(answers, lost, options);
   const heir = chosen.find(({ slots }) => slots.length === 0) ?? chosen[0];
-  if (!heir) throw refused(`There is no shard ${options.shard}.`);
+  if (!heir) throw unchangedRefusal(`There is no shard ${options.shard}.`);
   const epoch = EPOCH_GAP + Math.max(...answers.flatMap(({ view }) => view.shards.map((shard) => shard.epoch)));
   const slots = [...heir.slots, ...lost].sort(([a], [b]) => a - b);
   return [...owners.filter((owner) => owner !== heir), { ...heir, slots, adopts: { slots: lost, epoch } }];
@@ -77,7 +77,5 @@ function checkNoneAbsent(answers: readonly ShardAnswer[], lost: SlotRanges, { wa
     .flatMap(({ view }) => view.shards)
     .find(({ shard, slots }) => isAbsent(shard) && slots.length > 0);
   if (lastOwner && !isForced)
-    throw refused(`${problem(lastOwner.shard)} If it gave all slots away before it was removed, add --force.`);
+    throw unchangedRefusal(`${problem(lastOwner.shard)} If it gave all slots away before it was removed, add --force.`);
 }
-
-const refused = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);

@@ -1,6 +1,6 @@
 /** Ends a migration in favour of the source. */
 import type { Target } from "../../client/client.ts";
-import { KvStoreError, messageOf } from "../../errors.ts";
+import { messageOf, unchangedRefusal } from "../../errors.ts";
 import type { RedisAddress } from "../../redis/connection.ts";
 import { ownsFence } from "../fence.ts";
 import { openStoreSide } from "../sides.ts";
@@ -13,8 +13,7 @@ export async function abortMigration(target: Target, source?: RedisAddress): Pro
   for (const shard of store.shards) {
     const statuses = await store.statuses();
     const { phase, message } = statusOf(statuses);
-    if (phase === "none" || statuses[0]?.record?.phase === "finished")
-      throw new KvStoreError("refused", `${message} Nothing was changed.`);
+    if (phase === "none" || statuses[0]?.record?.phase === "finished") throw unchangedRefusal(message);
     const record = statuses[store.shards.indexOf(shard)]?.record;
     if (record?.phase === "importing") await shard.abort(record.id);
   }

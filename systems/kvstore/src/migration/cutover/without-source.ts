@@ -1,6 +1,6 @@
 /** Lets the store serve its copy, when the source is gone or has lost its data. */
 import type { Target } from "../../client/client.ts";
-import { KvStoreError } from "../../errors.ts";
+import { unchangedRefusal } from "../../errors.ts";
 import { SLOTS } from "../../shards/slot.ts";
 import type { ImportRecord } from "../import-client.ts";
 import { heartbeatOf, positionOf } from "../progress.ts";
@@ -16,11 +16,14 @@ export async function cutoverWithoutSource(target: Target): Promise<CutoverResul
   const statuses = await store.statuses();
   const { phase, keys } = statusOf(statuses);
   const records = statuses.map(({ record }) => record);
-  if (phase === "following") throw refusal("The source is still being followed, so leave out --without-source.");
+  if (phase === "following")
+    throw unchangedRefusal("The source is still being followed, so leave out --without-source.");
   const lagBytes = phase === "retrying" && heartbeatOf(records[0])?.lagBytes;
   if (lagBytes)
-    throw refusal(`The follower has ${lagBytes} bytes of writes left to apply. Wait, or stop it if that number stays.`);
-  if (!hasWholeCopy(records)) throw refusal("The store has no complete copy of the source.");
+    throw unchangedRefusal(
+      `The follower has ${lagBytes} bytes of writes left to apply. Wait, or stop it if that number stays.`,
+    );
+  if (!hasWholeCopy(records)) throw unchangedRefusal("The store has no complete copy of the source.");
   for (const shard of store.shards) await shard.finish(records[0]?.id ?? "");
   return { keys, warnings: [WARNING] };
 }
@@ -40,5 +43,3 @@ function slotsIn(stream: string): number {
   const [, first, last = first] = /^slots-(\d+)(?:-(\d+))?$/.exec(stream) ?? [];
   return Number(last) - Number(first) + 1;
 }
-
-const refusal = (why: string): KvStoreError => new KvStoreError("refused", `${why} Nothing was changed.`);

@@ -23,6 +23,8 @@ export interface Environment {
   readonly source: Source;
   /** They retry through the store's failovers by themselves. */
   readonly shards: readonly Shard[];
+  /** The first shard again, on a connection where no batch is in the way. */
+  readonly heartbeats: Pick<Shard, "status" | "note">;
   readonly keysOf: KeysOf;
   readonly skipsUnsupported: boolean;
   /** The files of these streams, in their order. Closes those of the last call, and removes those of other streams. */

@@ -7,6 +7,7 @@ export type FollowEvent =
   /** A primary goes on where its stream broke off, or all of its dump is in the store. */
   | { readonly kind: "resumed" | "copied"; readonly source: string }
   | { readonly kind: "retrying" | "skipped"; readonly message: string }
+  | { readonly kind: "damaged"; readonly dir: string }
   /** Once a second. */
   | ({ readonly kind: "progress" } & Progress);
 
@@ -22,6 +23,8 @@ export function describeEvent(event: FollowEvent): string {
       return `Retrying: ${event.message}`;
     case "skipped":
       return `Skipped: ${event.message}`;
+    case "damaged":
+      return `The spool ${event.dir} is damaged. Asking the source for what it held.`;
     case "progress":
       return describeProgress(event);
   }

@@ -1,4 +1,5 @@
 /** The follower meets a failure in one of three ways: it tries again, it copies anew, or it stops. */
+import { WalError } from "@coracle/wal";
 import { KvStoreError } from "../../errors.ts";
 import { ImportError, type ImportRefusal } from "../import-client.ts";
 
@@ -34,6 +35,17 @@ export const cannotCarry = (what: string, cause?: unknown): KvStoreError =>
     "refused",
     `The migration stopped: ${what.replace(/\.$/, "")}. The source is unharmed. ` +
       "Remove the cause, run `kvstore migrate abort`, and begin again.",
+    { cause },
+  );
+
+export const isDamagedLog = (error: unknown): boolean => error instanceof WalError && error.code === "corrupt";
+
+/** The disk has changed what this process wrote or checked, so the operator should know. */
+export const damagedSpool = (cause: unknown): KvStoreError =>
+  new KvStoreError(
+    "corrupt",
+    "The migration stopped: the spool in --dir is damaged. The store has none of the damaged bytes. " +
+      "Check that disk, and follow again: the source then sends them anew.",
     { cause },
   );
 

@@ -9,7 +9,8 @@ import { ReplicaLink } from "../../redis/replica-link.ts";
 import { findCommand } from "../../server/commands/commands.ts";
 import { keysOf } from "../../server/keys-of.ts";
 import { randomId } from "../begin.ts";
-import { type ImportClient, openImportClients } from "../import-client.ts";
+import { ImportClient, openImportClients } from "../import-client.ts";
+import { closeAll } from "../sides.ts";
 import { askSource, readSource } from "../source.ts";
 import type { Source } from "./environment.ts";
 import type { FollowEvent } from "./events.ts";
@@ -63,17 +64,21 @@ async function followWith(folder: SpoolFolder, options: FollowOptions, signal: A
   using _ = addAbortListener(signal, () => void pause(STOP_GRACE_MS, closing.signal).then(() => closing.abort()));
   let shards: readonly ImportClient[] = [];
   try {
-    shards = await openImportClients(target, {
+    const retries = {
       signal: closing.signal,
       retryMs: Number.POSITIVE_INFINITY,
       onRetry: throttled((message) => onEvent({ kind: "retrying", message })),
-    });
+    };
+    shards = await openImportClients(target, retries);
+    const first = shards[0] as ImportClient;
+    await using heartbeats = new ImportClient(target, first.shard, undefined, retries);
     return await new Follower({
       source: sourceAt(source),
       shards,
+      heartbeats,
       keysOf: keysOfCommand,
       skipsUnsupported,
-      openSpools: (streams) => folder.open(streams),
+      openSpools: (streams) => folder.open(streams, (dir) => onEvent({ kind: "damaged", dir })),
       randomId,
       now: () => performance.now(),
       pause,
@@ -81,7 +86,7 @@ async function followWith(folder: SpoolFolder, options: FollowOptions, signal: A
     }).run(signal);
   } finally {
     closing.abort();
-    for (const shard of shards) await shard[Symbol.asyncDispose]();
+    await closeAll(shards);
   }
 }
 

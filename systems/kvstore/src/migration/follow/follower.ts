@@ -79,7 +79,7 @@ export class Follower {
 
   /** Resolves with false if the record is outdated. */
   #note({ id }: ImportRecord, name: string, text: string): Promise<boolean> {
-    return this.#first.note(id, name, text).then(
+    return this.#environment.heartbeats.note(id, name, text).then(
       () => true,
       (error: unknown) => (isConflict(error) ? false : Promise.reject(error)),
     );
@@ -111,7 +111,7 @@ export class Follower {
   }
 
   async #beat(state: Pick<Heartbeat, "problem" | "isStopped">): Promise<FollowOutcome | undefined> {
-    const record = this.#ownRecord(await this.#first.status());
+    const record = this.#ownRecord(await this.#environment.heartbeats.status());
     if (typeof record === "string") return record;
     await this.#note(record, HEARTBEAT_NOTE, heartbeatText(this.#streams, { ...state, reason: this.#reason }));
     return undefined;

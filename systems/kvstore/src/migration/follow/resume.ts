@@ -15,7 +15,10 @@ export function planResume(
   positions: readonly (Position | undefined)[],
   spool: SpoolContent | undefined,
 ): ResumePlan {
-  if (spool?.copy === copy && positions.every((position) => canFeed(spool, position))) return { kind: "keep-spool" };
+  // A spool that has lost its tail would ask the source for more than its backlog may have.
+  const isBehind = positions.every((position) => position && spool && position.offset > spool.offset);
+  if (spool?.copy === copy && !isBehind && positions.every((position) => canFeed(spool, position)))
+    return { kind: "keep-spool" };
   const following = positions.filter((position): position is Position => position?.phase === "following");
   if (following.length < positions.length) return { kind: "copy-anew" };
   const byOffset = following.toSorted((a, b) => a.offset - b.offset);

@@ -1,11 +1,12 @@
-/** The follower's folder. Each stream has a subfolder `spool-STREAM`, with `dump.rdb` and a log. */
-import { createReadStream, existsSync } from "node:fs";
+/** The follower's folder. Each stream has a subfolder `spool-STREAM`, with a dump and a log. */
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { replaceFile } from "@coracle/base/files";
 import { lockFolder, openWal, type Wal, WalError } from "@coracle/wal";
 import { KvStoreError } from "../../errors.ts";
+import { isDamagedLog } from "./failures.ts";
 import type { SpoolFiles } from "./spool.ts";
+import { readDump, saveDump } from "./spool-dump.ts";
 
 const MAX_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** Nothing else in the folder is ever removed. */
@@ -32,12 +33,13 @@ export class SpoolFolder implements AsyncDisposable {
     return new SpoolFolder(dir, maxBytes, unlock);
   }
 
-  /** Closes the files of the last call, and removes those of other streams. */
-  async open(streams: readonly string[]): Promise<readonly SpoolFiles[]> {
+  /** Closes the files of the last call, and removes those of other streams. A damaged spool is emptied. */
+  async open(streams: readonly string[], onDamage: (dir: string) => void): Promise<readonly SpoolFiles[]> {
     const names = streams.map((stream) => `spool-${stream}`);
     await this.removeAllBut(names);
     const spools: SpoolFiles[] = [];
-    for (const name of names) spools.push(await this.#openOne(join(this.#dir, name), this.#maxBytes / names.length));
+    for (const name of names)
+      spools.push(await this.#openOne(join(this.#dir, name), this.#maxBytes / names.length, onDamage));
     return spools;
   }
 
@@ -55,24 +57,25 @@ export class SpoolFolder implements AsyncDisposable {
     for (const log of this.#logs.splice(0)) await log.close();
   }
 
-  async #openOne(dir: string, maxBytes: number): Promise<SpoolFiles> {
+  async #openOne(dir: string, maxBytes: number, onDamage: (dir: string) => void): Promise<SpoolFiles> {
     const options = { dir: join(dir, "log"), segmentBytes: Math.min(MAX_SEGMENT_BYTES, Math.ceil(maxBytes / 4)) };
     const log = await openWal(options).catch(async (error: unknown) => {
-      if (!(error instanceof WalError && error.code === "corrupt")) throw error;
+      if (!isDamagedLog(error)) throw error;
       // A damaged spool is no worse than a lost one.
       await rm(dir, { recursive: true });
+      onDamage(dir);
       return openWal(options);
     });
     // A full disk should stop the follower by name, and not stall it.
     log.stopRetrying();
     this.#logs.push(log);
-    const dump = join(dir, "dump.rdb");
+    const dump = join(dir, "dump");
     return {
       log,
       maxBytes,
       hasDump: async () => existsSync(dump),
-      saveDump: (chunks) => replaceFile(dump, chunks),
-      readDump: () => createReadStream(dump),
+      saveDump: (chunks) => saveDump(dump, chunks),
+      readDump: () => readDump(dump),
       removeDump: () => rm(dump, { force: true }),
     };
   }

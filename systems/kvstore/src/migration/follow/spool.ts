@@ -8,6 +8,7 @@ import { EventEmitter, once } from "node:events";
 import type { Wal } from "@coracle/wal";
 import { EMPTY } from "../../buffers.ts";
 import type { SourcePoint } from "../progress.ts";
+import { damagedSpool, isDamagedLog } from "./failures.ts";
 
 export interface SpoolFiles {
   readonly log: Pick<Wal, "firstIndex" | "lastIndex" | "sizeBytes" | "append" | "read" | "dropBefore" | "reset">;
@@ -26,6 +27,8 @@ export interface SpoolLabel extends SourcePoint {
   /** The id of the import that it belongs to. */
   readonly copy: string;
   readonly dumpBytes: number;
+  /** The offset at which the spool was created. */
+  readonly origin: number;
 }
 
 export interface SpoolContent extends SpoolLabel {
@@ -58,9 +61,11 @@ export class Spool {
   static async inspect(files: SpoolFiles): Promise<SpoolContent | undefined> {
     const { log } = files;
     if (log.lastIndex < log.firstIndex) return undefined;
-    const recordAt = async (index: number) => decode((await log.read(index, 1))[0] as Uint8Array);
+    const recordAt = async (index: number) => decode((await readLog(files, index, 1))[0] as Uint8Array);
     const [first, last] = [await recordAt(log.firstIndex), await recordAt(log.lastIndex)];
-    return { ...last.label, start: first.label.offset - first.bytes.length, hasDump: await files.hasDump() };
+    const start = first.label.offset - first.bytes.length;
+    // A dump is of no use without the commands that follow it.
+    return { ...last.label, start, hasDump: start === last.label.origin && (await files.hasDump()) };
   }
 
   static async clear(files: SpoolFiles): Promise<void> {
@@ -69,7 +74,8 @@ export class Spool {
   }
 
   /** Begins a spool in cleared files. A dump must be saved before. */
-  static async create(files: SpoolFiles, label: SpoolLabel): Promise<Spool> {
+  static async create(files: SpoolFiles, first: Omit<SpoolLabel, "origin">): Promise<Spool> {
+    const label = { ...first, origin: first.offset };
     await files.log.append([encode(label, EMPTY)]);
     return new Spool(files, label);
   }
@@ -102,7 +108,7 @@ export class Spool {
   async read(offset: number, signal: AbortSignal): Promise<Buffer> {
     signal.throwIfAborted();
     while (!this.hasUnread) await once(this.#changes, "appended", { signal });
-    const found = await this.#files.log.read(this.#nextIndex, READ_BYTES);
+    const found = await readLog(this.#files, this.#nextIndex, READ_BYTES);
     const records = found.slice(0, this.#durableIndex - this.#nextIndex + 1).map(decode);
     const end = (records.at(-1) as SpoolRecord).label.offset;
     this.#nextIndex += records.length;
@@ -120,13 +126,18 @@ export class Spool {
   }
 }
 
+const readLog = ({ log }: SpoolFiles, index: number, maxBytes: number): Promise<Uint8Array[]> =>
+  log
+    .read(index, maxBytes)
+    .catch((error: unknown) => Promise.reject(isDamagedLog(error) ? damagedSpool(error) : error));
+
 interface SpoolRecord {
   readonly label: SpoolLabel;
   readonly bytes: Buffer;
 }
 
-const encode = ({ id, copy, dumpBytes, runId, replid, offset }: SpoolLabel, bytes: Buffer): Buffer =>
-  Buffer.concat([Buffer.from(`${JSON.stringify({ id, copy, dumpBytes, runId, replid, offset })}\n`), bytes]);
+const encode = ({ id, copy, dumpBytes, origin, runId, replid, offset }: SpoolLabel, bytes: Buffer): Buffer =>
+  Buffer.concat([Buffer.from(`${JSON.stringify({ id, copy, dumpBytes, origin, runId, replid, offset })}\n`), bytes]);
 
 function decode({ buffer, byteOffset, length }: Uint8Array): SpoolRecord {
   const record = Buffer.from(buffer, byteOffset, length);

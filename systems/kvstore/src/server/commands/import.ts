@@ -22,6 +22,7 @@ import { admitRead } from "../session/read-access.ts";
 import type { Session } from "../session/session.ts";
 import { container } from "./container.ts";
 import { findRestoreCommand } from "./dumps.ts";
+import { checkFrozen } from "./freeze.ts";
 
 type Run = SessionCommand["run"];
 
@@ -72,14 +73,23 @@ const planBegin: PlanCommand = (session, args, context) => {
   const { backend, waiters, maySplitStrings } = session.server;
   const { space } = context;
   const [id, , slots, replace] = args;
-  if (args.length > 4 || (replace && keyword(replace) !== "REPLACE")) failOn(SYNTAX_ERROR);
+  if (args.length > 4 || (replace && !["REPLACE", "REPLACE-FROZEN"].includes(keyword(replace)))) failOn(SYNTAX_ERROR);
   if (space.importGate === "none" && readHeader(space.parts)?.id !== String(id)) {
     failOn(checkImportVersion(backend, maySplitStrings) ?? checkSettled(backend, space, String(slots)));
     if (!replace) failOn(checkEmpty(space));
+    else if (keyword(replace) === "REPLACE-FROZEN") failOn(checkFrozen(session.server, String(id)));
   }
   const outcome = planEmptying("begin")(session, args.slice(0, 2), context);
   return { ...outcome, afterCommit: [() => waiters.endAll(IMPORTING)] };
 };
+
+/** By server. A batch's entry has the time of its start, which says little about the sender of a slow one. */
+const batches = new WeakMap<object, { running: number; endedAt: number }>();
+
+function lastBatchAtMs({ server }: Session, nowMs: number): number | undefined {
+  const seen = batches.get(server);
+  return seen && nowMs - (seen.running > 0 ? 0 : Math.round(performance.now() - seen.endedAt));
+}
 
 async function status(session: Session): Promise<Reply> {
   const { backend, maxBulkBytes } = session.server;
@@ -90,6 +100,7 @@ async function status(session: Session): Promise<Reply> {
   return JSON.stringify({
     record: readImportRecord(parts),
     nowMs: timeMs,
+    lastBatchAtMs: lastBatchAtMs(session, timeMs),
     keys: store.count().size,
     maxWordBytes: maxBulkBytes,
     maxBatchBytes: Math.max(maxBulkBytes, 2 * maxBulkBytes - REQUEST_BYTES),
@@ -102,7 +113,17 @@ function allowReads({ client }: Session): Reply {
   return OK;
 }
 
-const apply: Run = (session, args) => applyBatch({ session, find: (name) => findRestoreCommand(session, name) }, args);
+async function apply(session: Session, args: Args): Promise<Reply> {
+  const seen = batches.get(session.server) ?? { running: 0, endedAt: 0 };
+  batches.set(session.server, seen);
+  seen.running++;
+  try {
+    return await applyBatch({ session, find: (name) => findRestoreCommand(session, name) }, args);
+  } finally {
+    seen.running--;
+    seen.endedAt = performance.now();
+  }
+}
 
 const planned =
   (plan: PlanCommand): Run =>
@@ -121,7 +142,7 @@ const writing = (arity: number, maxBytes: readonly number[], run: Run) => ({
 const [NAME, TEXT] = [MAX_NAME_BYTES, MAX_TEXT_BYTES];
 
 const { run, subcommands } = container<Session, [], Promise<Reply>>("import", {
-  /** `id source slots [REPLACE]`. The slots are JSON, as in STATUS, or empty without shards. */
+  /** `id source slots [REPLACE | REPLACE-FROZEN]`. The slots are JSON, as in STATUS, or empty without shards. */
   BEGIN: writing(-5, [NAME, TEXT], planned(planBegin)),
   /** `id new-id` */
   RESTART: writing(4, [NAME, NAME], planned(planEmptying("restart"))),

@@ -23,6 +23,8 @@ export interface ImportStatus {
   readonly record: ImportRecord | undefined;
   /** On the clock of the record's times. */
   readonly nowMs: number;
+  /** When this member last worked on a batch, on the same clock. */
+  readonly lastBatchAtMs?: number | undefined;
   /** May lack the newest keys while many are written. */
   readonly keys: number;
   /** The longest value that clients may write. */

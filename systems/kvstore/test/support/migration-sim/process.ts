@@ -44,6 +44,7 @@ export class FollowerProcess {
     const follower = new Follower({
       source: this.#source(),
       shards: world.shards.map((shard, i) => this.#clientOf(shard, i)),
+      heartbeats: this.#clientOf(world.shards[0] as SimulatedShard, 0),
       keysOf: (name, args) => (name === "DEL" ? args : args.slice(0, 1)),
       skipsUnsupported: false,
       openSpools: async (streams) =>
