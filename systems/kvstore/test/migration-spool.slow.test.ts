@@ -103,6 +103,7 @@ describe.skipIf(!REDIS_8)("a follower", () => {
     }
     await following.caughtUp();
     expect(String(await following.shards[0]?.read([["MGET", "a", "counter"]]))).toBe("precious,8");
+    expect(following.events.filter(({ kind }) => kind === "rereading")).toHaveLength(1);
     expect(following.copies.slice(1)).toEqual([expect.stringMatching(/anew, because the dump in .* is damaged/)]);
     expect(following.events.map(describeEvent).filter((line) => /^The spool .* is damaged/.test(line))).toHaveLength(4);
   });

@@ -8,6 +8,8 @@ export type FollowEvent =
   | { readonly kind: "resumed" | "copied"; readonly source: string }
   | { readonly kind: "retrying" | "skipped"; readonly message: string }
   | { readonly kind: "damaged"; readonly dir: string }
+  /** After a break in the first copy. No progress shows until the dump is read up to there. */
+  | { readonly kind: "rereading"; readonly source: string; readonly keys: number }
   /** Once a second. */
   | ({ readonly kind: "progress" } & Progress);
 
@@ -25,6 +27,8 @@ export function describeEvent(event: FollowEvent): string {
       return `Skipped: ${event.message}`;
     case "damaged":
       return `The spool ${event.dir} is damaged. Asking the source for what it held.`;
+    case "rereading":
+      return `Reading the dump of ${event.source} again, past the ${event.keys} keys that the store has.`;
     case "progress":
       return describeProgress(event);
   }

@@ -83,6 +83,8 @@ export class Stream {
       const { spool } = start;
       const writer = this.#writerFor(copy, start);
       this.#running = { spool, writer };
+      if (resumed && writer.isCopying)
+        this.#environment.onEvent({ kind: "rereading", source: this.receiver.source, keys: writer.lowest.keys });
       const highestOffset = Math.max(...writer.positions.map(({ offset }) => offset));
       return await race(signal, [
         (ended) => this.receiver.receive(spool, highestOffset, ended).catch((error) => this.#outlast(error, ended)),
