@@ -14,6 +14,7 @@ export function warmUp(operationCount: number): void {
   if (operationCount < BUSY_OPERATIONS || ++busyEntries !== BUSY_ENTRIES) return;
   // So little survives a scavenge that helper threads save nothing, and on busy processors clients wait for them.
   setFlagsFromString("--no-parallel-scavenge");
+  if (process.execArgv.some((flag) => flag.startsWith("--interrupt-budget="))) return;
   // The log's code runs once for a whole batch, and would stay slow for hundreds of thousands of writes. After Node 20,
   // V8 has no such flag.
   if (process.versions.node.startsWith("20.")) setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET}`);
