@@ -22,6 +22,7 @@ import { askSource } from "../src/migration/source.ts";
 import { readMigrationStatus, statusOf } from "../src/migration/status.ts";
 import { openRedis, parseRedisUrl } from "../src/redis/connection.ts";
 import { Proposer } from "../src/server/proposer.ts";
+import { LmdbStore } from "../src/store/lmdb-store.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { SETUP_COMMANDS } from "./support/every-type.ts";
 import { sharedSolo, tempDir } from "./support/fixtures.ts";
@@ -118,6 +119,8 @@ describe.skipIf(!VALKEY)("a store without shards", () => {
     const measured = () => lines.find((line) => line.includes('"lagMs"'));
     await until(() => migrate("status", "--json").then(measured));
     expect(JSON.parse(measured() ?? "")).toMatchObject({ keys: 1, lagMs: expect.any(Number), isFenced: false });
+    // As after a large copy, whose last keys are not flushed yet.
+    vi.spyOn(LmdbStore.prototype, "count").mockReturnValue({ size: 0, expiring: 0 });
     expect([await migrate("compare"), await migrate("cutover", "--max-pause", "30000"), await following]).toEqual([
       0, 0, 0,
     ]);

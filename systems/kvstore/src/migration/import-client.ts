@@ -4,11 +4,13 @@
  *
  * Send `restart`, `finish` and `abort` to the first shard before the others, so that it decides a race between them.
  */
-import { Client, formatReply, type Target } from "../client/client.ts";
+
+import { Client, countKeys, formatReply, type Target } from "../client/client.ts";
 import type { SendFreeze } from "../client/freeze.ts";
 import { KvStoreError } from "../errors.ts";
 import type { Words } from "../rdb/commands.ts";
 import { layoutAt } from "../read-layout.ts";
+import { unlessRefused } from "../redis/queries.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { type ImportCommand, type ImportStatus, packCommands } from "../server/import/protocol.ts";
 import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
@@ -63,6 +65,12 @@ export class ImportClient implements AsyncDisposable {
   /** From the primary, with all that it has acknowledged. */
   status(): Promise<ImportStatus> {
     return this.#link.run(statusAt);
+  }
+
+  /** Once the shard serves. The status may lack the newest keys, so it only stands in if DBSIZE is refused. */
+  async countKeys(): Promise<number> {
+    const count = async (client: Client) => (this.#isSharded ? Number(await client.call("DBSIZE")) : countKeys(client));
+    return (await this.#link.run((client) => count(client).catch(unlessRefused))) ?? (await this.status()).keys;
   }
 
   /** Makes writers wait until this client is closed (client/freeze.ts). `id` is that of the import to come. */

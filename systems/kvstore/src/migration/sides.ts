@@ -19,6 +19,7 @@ export interface StoreSide extends AsyncDisposable {
   /** Its record decides how the migration ends. */
   readonly first: ImportClient;
   statuses(): Promise<readonly ImportStatus[]>;
+  countKeys(): Promise<number>;
 }
 
 export interface OpenPrimary extends SourcePrimary {
@@ -45,6 +46,7 @@ export async function openStoreSide(target: Target): Promise<StoreSide> {
     shards,
     first: shards[0] as ImportClient,
     statuses: () => Promise.all(shards.map((shard) => shard.status())),
+    countKeys: async () => (await Promise.all(shards.map((shard) => shard.countKeys()))).reduce((a, b) => a + b),
     [Symbol.asyncDispose]: () => closeAll(shards),
   };
 }

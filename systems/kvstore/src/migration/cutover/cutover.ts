@@ -67,7 +67,7 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
   if (isDecided && needsNoFence) await refuseOtherSource(source, store);
   const barrier = needsNoFence ? stoppedWriters(source) : await fenceBarrier(source, store, options.source);
   const decided = isDecided ? {} : { pauseMs: await decide(source, store, barrier, options) };
-  return { ...decided, ...(await barrier.complete()), keys: statusOf(await store.statuses()).keys };
+  return { ...decided, ...(await barrier.complete()), keys: await store.countKeys() };
 }
 
 async function decide(source: SourceSide, store: StoreSide, barrier: WriteBarrier, options: CutoverOptions) {

@@ -14,7 +14,7 @@ const WARNING = "The source is not fenced. Its last writes may be missing, and a
 export async function cutoverWithoutSource(target: Target): Promise<CutoverResult> {
   await using store = await openStoreSide(target);
   const statuses = await store.statuses();
-  const { phase, keys } = statusOf(statuses);
+  const { phase } = statusOf(statuses);
   const records = statuses.map(({ record }) => record);
   if (phase === "following")
     throw unchangedRefusal("The source is still being followed, so leave out --without-source.");
@@ -25,7 +25,7 @@ export async function cutoverWithoutSource(target: Target): Promise<CutoverResul
     );
   if (!hasWholeCopy(records)) throw unchangedRefusal("The store has no complete copy of the source.");
   for (const shard of store.shards) await shard.finish(records[0]?.id ?? "");
-  return { keys, warnings: [WARNING] };
+  return { keys: await store.countKeys(), warnings: [WARNING] };
 }
 
 function hasWholeCopy(records: readonly (ImportRecord | undefined)[]): boolean {
