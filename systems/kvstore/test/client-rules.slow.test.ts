@@ -127,7 +127,8 @@ describe("with shards", () => {
     skip(kind !== "address" && process.platform !== "linux", "there is only one loopback address");
     const send = clientOf(portOf(replica), from);
     const [host, port] = [kind === "address" ? "127.0.0.1" : `${primary.id}.invalid`, portOf(primary)];
-    expect(await send("set a 1")).toBe(`MOVED 15495 ${host}:${port}`);
+    // The replica may hear of the slots before it has applied their entry.
+    await expect.poll(() => send("set a 1")).toBe(`MOVED 15495 ${host}:${port}`);
     const nodes = (await send("cluster nodes"))
       .trimEnd()
       .split("\n")
