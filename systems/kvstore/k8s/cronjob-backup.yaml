@@ -34,7 +34,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: backup
-              image: coracle/kvstore:0.2.0
+              image: coracle/kvstore:0.3.0
               imagePullPolicy: IfNotPresent
               args: ["backup", "/backup", "--keep", "7", "--from-replica", "--host", "kvstore-headless", "--port", "5555"]
               env:
