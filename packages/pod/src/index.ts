@@ -86,3 +86,4 @@ export type { LogFields, Logger, LoggerOptions, LogLevel } from "./logging/types
 export { closeToOthers, privateFolder, setPrivateUmask } from "./private-files.ts";
 export { keepRoleLabel, type RoleLabelOptions } from "./role-label.ts";
 export { followSharedSecret, type SharedSecret, type SharedSecretOptions } from "./shared-secret.ts";
+export { compareWithWitness, type StoreState, type WitnessVerdict } from "./witness/compare.ts";
