@@ -127,8 +127,7 @@ describe("with shards", () => {
     skip(kind !== "address" && process.platform !== "linux", "there is only one loopback address");
     const send = clientOf(portOf(replica), from);
     const [host, port] = [kind === "address" ? "127.0.0.1" : `${primary.id}.invalid`, portOf(primary)];
-    // The replica may hear of the slots before it has applied their entry.
-    await expect.poll(() => send("set a 1")).toBe(`MOVED 15495 ${host}:${port}`);
+    expect(await send("set a 1")).toBe(`MOVED 15495 ${host}:${port}`);
     const nodes = (await send("cluster nodes"))
       .trimEnd()
       .split("\n")
@@ -162,4 +161,18 @@ describe("with shards", () => {
     await switchover;
     expect(new Set(refusals)).toEqual(new Set([`-MOVED 15495 127.0.0.1:${portOf(replica)}`]));
   });
+});
+
+it("a replica that has heard of its shard's slots, but not yet applied their entry, answers MOVED", async () => {
+  await using lagging = await ShardedStore.create({ shards: 1, members: 2 });
+  const leader = await lagging.primary(0);
+  const follower = lagging.groups[0].members.find((member) => member !== leader);
+  // It leaves all entries for later, as when its disk is behind.
+  using _held = vi.spyOn(follower.replica.store, "apply").mockReturnValue([]);
+  lagging.want(1);
+  await lagging.balanced();
+  expect(follower.replica.store.ownership.record).toBeUndefined();
+  const send = clientOf(portOf(follower));
+  const moved = `MOVED 15495 127.0.0.1:${portOf(leader)}`;
+  expect([await send("set a 1"), await send("readonly"), await send("get a")]).toEqual([moved, "OK", moved]);
 });

@@ -81,12 +81,17 @@ export class Router {
     return this.#handovers.until(() => !this.#shards.isHandingOver);
   }
 
-  /** The redirection for a slot that this shard does not own. */
+  /** The redirection for a slot that this member does not have. */
   #redirectFor(session: Session, slot: number | undefined): ReplyError | undefined {
     if (slot === undefined) return undefined;
     const route = this.#shards.route(slot, false);
     if (route.kind === "moved") return this.#toPrimaryOf(session, route.shard, slot);
-    return route.kind === "unknown" ? NOT_SERVED : undefined;
+    if (route.kind !== "unknown") return undefined;
+    // A replica can hear on the bus that its shard owns a slot before it has applied the entry that says so.
+    const { shard } = this.#shards.topology;
+    const isClaimed = this.#shards.map().some(({ first, last }) => first <= slot && slot <= last);
+    const isReplica = session.server.backend.log.status().role !== "primary";
+    return isClaimed && isReplica ? this.#toPrimaryOf(session, shard, slot) : NOT_SERVED;
   }
 
   #mustWait(session: Session, call: CommandCall, slot: number | undefined): boolean {
