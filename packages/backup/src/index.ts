@@ -16,8 +16,23 @@ export type {
   SaveOptions,
 } from "./module.ts";
 export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./pods/exec.ts";
-export { copyOutput, readOutput } from "./pods/output.ts";
+export { JSON_LINES_VARIABLE, parsePodLine, progressLine, readReport, wantsJsonLines } from "./pods/lines.ts";
+export { olderKeptIn, olderReplacedIn } from "./pods/older-lines.ts";
+export { copyOutput, readOutput, runWithProgress } from "./pods/output.ts";
 export { linkAside, moveAside, removeFolder, unlinkAside } from "./pods/set-aside.ts";
+export { removeObject, withPod } from "./pods/temporary-pod.ts";
 export { claimOf, volumePodOf } from "./pods/volume-pod.ts";
 export { untilRunning, waitFor } from "./pods/wait.ts";
+export { type StoppedRestore, whileStopped } from "./pods/while-stopped.ts";
+export {
+  isInRestore,
+  podsOf,
+  REPLICAS_ANNOTATION,
+  replicasOf,
+  resizeWorkload,
+  resumeWorkload,
+  stopWorkload,
+  type Workload,
+  workloadOf,
+} from "./pods/workloads.ts";
 export { saveFolder } from "./save-folder.ts";

@@ -5,8 +5,6 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { PassThrough, type Readable } from "node:stream";
 import {
   type BackupContext,
   copyOutput,
@@ -14,6 +12,7 @@ import {
   type Loss,
   type RestoreOptions,
   readOutput,
+  runWithProgress,
   saveFolder,
 } from "@coracle/backup";
 import type { BackupSystem } from "@coracle/backup/archive";
@@ -88,24 +87,12 @@ async function restoreThrough(context: BackupContext, pod: MemberPod, file: stri
     throw new WhitewaterError("refused", `${pod.name} runs no commands: ${help.stderr.trim()}. Nothing was changed.`);
   const known = NEWER_FLAGS.filter(([flag]) => help.stdout.includes(flag)).flat();
   const flags = ["--replace", "--size", String((await stat(file)).size), ...known];
-  const output = new PassThrough();
-  const [{ code, stderr }, result] = await Promise.all([
-    context
-      .pipe(pod, [...command, "-", ...flags], { input: createReadStream(file), output })
-      .finally(() => output.end()),
-    logProgress(context, output),
-  ]);
-  if (code !== 0) throw new WhitewaterError("refused", stderr.trim() || result.trim());
-  return JSON.parse(result) as RestoreResult;
-}
-
-/** Logs the lines of `--progress` as they come, and resolves with the other lines. */
-async function logProgress({ log }: BackupContext, input: Readable): Promise<string> {
-  const others: string[] = [];
-  for await (const line of createInterface({ input })) {
-    const [, progress] = /^\{"progress":"(.*)"\}$/.exec(line) ?? [];
-    if (progress === undefined) others.push(line);
-    else log(progress);
-  }
-  return others.join("\n");
+  const input = createReadStream(file);
+  const ended = await runWithProgress<RestoreResult>(context, pod, [...command, "-", ...flags], input);
+  if (ended.code === 0 && ended.result) return ended.result;
+  const printed = ended.result ? JSON.stringify(ended.result) : ended.texts.join("\n");
+  throw new WhitewaterError(
+    "refused",
+    ended.stderr.trim() || printed || `${pod.name} did not say what it has restored.`,
+  );
 }

@@ -3,6 +3,7 @@ import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import type { BackupContext } from "../module.ts";
+import { type PodReport, readReport } from "./lines.ts";
 
 /** Writes the output of a command in a container to a file. */
 export async function copyOutput(
@@ -32,4 +33,21 @@ export async function readOutput(
   const { code, stderr } = await context.pipe(pod, command, { ...(input && { input }), output });
   output.end();
   return { code, stdout: await printed, stderr };
+}
+
+/** Runs a command in a container, logs its progress, and resolves with its result. `input` is closed in the end. */
+export async function runWithProgress<Result>(
+  context: BackupContext,
+  pod: Parameters<BackupContext["pipe"]>[0],
+  command: readonly string[],
+  input: Readable,
+): Promise<PodReport<Result> & { readonly code: number; readonly stderr: string }> {
+  const output = new PassThrough();
+  try {
+    const piping = context.pipe(pod, command, { input, output }).finally(() => output.end());
+    const [{ code, stderr }, report] = await Promise.all([piping, readReport<Result>(output, context.log)]);
+    return { code, stderr, ...report };
+  } finally {
+    input.on("error", () => {}).destroy();
+  }
 }

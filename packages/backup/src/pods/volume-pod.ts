@@ -3,6 +3,7 @@ import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { BackupError } from "../errors.ts";
+import { JSON_LINES_VARIABLE } from "./lines.ts";
 
 /** Ends by itself after a day, in case nobody deletes it. */
 const IDLE_COMMAND = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
@@ -22,7 +23,7 @@ export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {
     spec: {
       ...spec,
       restartPolicy: "Never",
-      containers: [{ ...rest, command: IDLE_COMMAND }],
+      containers: [{ ...rest, command: IDLE_COMMAND, env: [...(rest.env ?? []), JSON_LINES_VARIABLE] }],
       volumes: [...(spec.volumes ?? []), volume],
     },
   };

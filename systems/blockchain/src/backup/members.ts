@@ -1,17 +1,15 @@
 /** Finds the nodes by their StatefulSets and PVCs. One that was scaled away still has its chain and its wallets. */
 import { randomUUID } from "node:crypto";
 import type { Readable } from "node:stream";
-import { type BackupContext, claimOf, readOutput, untilRunning, volumePodOf, waitFor } from "@coracle/backup";
-import { ifFound, ignoreExisting, nameOf, resources } from "@coracle/kube";
+import { type BackupContext, claimOf, readOutput, replicasOf, volumePodOf, withPod, workloadOf } from "@coracle/backup";
+import { ignoreExisting, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { BlockchainError } from "../errors.ts";
 import { isOwn, ownName, type Scope } from "../names.ts";
 
 export const CONTAINER = "blockchain-node";
-/** On a StatefulSet that a restore has stopped: its replicas before. A second attempt needs them. */
-export const REPLICAS_ANNOTATION = "coracle.dev/replicas-before-restore";
-/** Beside it, if that restore replaces the chain. */
+/** On a StatefulSet that a restore has stopped, if that restore replaces the chain. */
 export const CHAIN_ANNOTATION = "coracle.dev/restoring-chain";
 
 export interface Member {
@@ -23,9 +21,6 @@ export interface Member {
   /** The names of its PVCs that have a volume, by the names of their templates. */
   readonly claims: Readonly<Record<string, string>>;
 }
-
-export const replicasOf = ({ metadata, spec }: StatefulSet): number =>
-  spec?.replicas || Number(metadata?.annotations?.[REPLICAS_ANNOTATION] ?? 0);
 
 /** Whether an interrupted restore may have left the volumes with different chains. */
 export const mayHaveMixedChains = (members: readonly Member[]): boolean =>
@@ -40,7 +35,7 @@ export function refuseMixedChains(members: readonly Member[]): void {
   );
 }
 
-export const isScaledAway = ({ set, ordinal }: Member): boolean => ordinal >= replicasOf(set);
+export const isScaledAway = ({ set, ordinal }: Member): boolean => ordinal >= replicasOf(workloadOf(set));
 
 export const isRunning = ({ pod }: Member): boolean =>
   pod?.status?.containerStatuses?.some(({ name, state }) => name === CONTAINER && state?.running) ?? false;
@@ -78,7 +73,7 @@ function membersOf(set: StatefulSet, pods: readonly Pod[], claims: readonly stri
   const templates = templatesOf(set).map(nameOf);
   const pattern = new RegExp(`^(?:${templates.join("|")})-${nameOf(set)}-(\\d+)$`);
   const withVolumes = claims.flatMap((claim) => pattern.exec(claim)?.[1] ?? []).map(Number);
-  return [...new Set([...Array(replicasOf(set)).keys(), ...withVolumes])].map((ordinal) => {
+  return [...new Set([...Array(replicasOf(workloadOf(set))).keys(), ...withVolumes])].map((ordinal) => {
     const name = `${nameOf(set)}-${ordinal}`;
     const own = templates.filter((template) => claims.includes(`${template}-${name}`));
     return {
@@ -104,21 +99,11 @@ export async function withAllClaims({ kube, namespace }: BackupContext, member: 
 }
 
 /** Calls `work` with the name of a temporary pod that has the member's volumes and settings, and runs no node. */
-export async function withVolumePod<T>(
+export const withVolumePod = <T>(
   context: BackupContext,
   member: Member,
   work: (pod: string) => Promise<T>,
-): Promise<T> {
-  const { kube, namespace } = context;
-  const name = nameOf(await kube.create(resources.pods, idlePodOf(context, member), { namespace }));
-  try {
-    await untilRunning(context, name);
-    return await work(name);
-  } finally {
-    await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 1 }).catch(ifFound);
-    await untilGone(context, name);
-  }
-}
+): Promise<T> => withPod(context, idlePodOf(context, member), work);
 
 export const VOLUME_POD_APP = "blockchain-volumes";
 
@@ -138,12 +123,6 @@ function idlePodOf(scope: Scope, { name, set, pod, claims }: Member): Pod {
     spec: { ...idle.spec, ...(nodeName && { nodeName }), initContainers: [], containers, volumes },
   };
 }
-
-export const untilGone = (context: BackupContext, name: string): Promise<void> =>
-  waitFor(context, `${name} to stop`, async () => {
-    const pod = await context.kube.get(resources.pods, name, { namespace: context.namespace }).catch(ifFound);
-    return pod === undefined;
-  });
 
 /** Resolves with what the command has printed. */
 export async function runIn(

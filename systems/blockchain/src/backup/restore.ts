@@ -3,14 +3,21 @@
  * the restore. All nodes therefore stop, and every volume gets the backup's chain, also those of nodes that are scaled
  * away. Wallets are only ever added to.
  */
-import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { PassThrough, Readable } from "node:stream";
-import { type BackupContext, type BackupResult, type RestoreOptions, waitFor } from "@coracle/backup";
-import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { Readable } from "node:stream";
+import {
+  type BackupContext,
+  type BackupResult,
+  olderKeptIn,
+  type RestoreOptions,
+  resumeWorkload,
+  runWithProgress,
+  waitFor,
+  whileStopped,
+  workloadOf,
+} from "@coracle/backup";
+import { isPodReady } from "@coracle/kube";
 import type { ChainTip } from "../copies/chain-stream.ts";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError, messageOf } from "../errors.ts";
@@ -25,12 +32,9 @@ import {
   isScaledAway,
   type Member,
   mayHaveMixedChains,
-  REPLICAS_ANNOTATION,
   refuseMixedChains,
-  replicasOf,
   requireSuccess,
   runIn,
-  untilGone,
   VOLUME_POD_APP,
   withAllClaims,
   withVolumePod,
@@ -55,24 +59,21 @@ export async function restore(
   const notes = [...(await keepPassphrases(context, backup.passphrases))];
   const setAside: string[] = [];
   let mayDiffer = mayHaveMixedChains(before);
-  let targets: readonly Member[];
-  try {
-    const members = await stop(context, sets, tip !== undefined);
-    targets = targetsOf(backup, members);
-    await onAllVolumes(context, targets, async (member, pod) => {
+  const workloads = sets.map((set) => workloadOf(set, { marks: { [CHAIN_ANNOTATION]: tip ? "true" : null } }));
+  const stopped = { workloads, app: ownName(context, VOLUME_POD_APP), mayDiffer: () => mayDiffer, explain };
+  const targets = await whileStopped(context, stopped, async () => {
+    // An autoscaler may have added members until they were stopped.
+    const members = await findMembers(context);
+    const found = targetsOf(backup, members);
+    await onAllVolumes(context, found, async (member, pod) => {
       notes.push(...(await addWallets(context, pod, member, importFor(member, backup, members))));
       if (!tip) return;
       mayDiffer = true;
       setAside.push(...(await loadChain(context, pod, member, join(folder, FILES.chain), isUnsaved)));
     });
-  } catch (cause) {
-    if (!mayDiffer) await start(context, sets);
-    const outcome = mayDiffer
-      ? "The nodes may have different chains, so all stay stopped. Restore again to finish."
-      : "No chain was changed, and the nodes start again.";
-    throw new BlockchainError("failed", `${messageOf(cause)}\n${outcome}`, { cause });
-  }
-  await start(context, sets);
+    return found;
+  });
+  for (const workload of workloads) await resumeWorkload(context, workload);
   for (const { name } of targets.filter((member) => !isScaledAway(member))) await untilServing(context, name, tip);
   const nodes = targets.map(({ name }) => name);
   const restored = tip ? `block ${tip.height} and ${walletsText(backup)}` : `${walletsText(backup)}, and no blocks`;
@@ -82,6 +83,13 @@ export async function restore(
     ...(isUnsaved && { setAside: setAside.sort() }),
     text: [`Restored on ${nodes.join(", ")}: ${restored}.`, ...notes.sort()].join("\n"),
   };
+}
+
+function explain(cause: unknown, staysStopped: boolean): BlockchainError {
+  const outcome = staysStopped
+    ? "The nodes may have different chains, so all stay stopped. Restore again to finish."
+    : "No chain was changed, and the nodes start again.";
+  return new BlockchainError("failed", `${messageOf(cause)}\n${outcome}`, { cause });
 }
 
 const targetsOf = ({ tip, volumes }: Backup, members: readonly Member[]): readonly Member[] =>
@@ -108,44 +116,6 @@ function importFor(member: Member, { network, tip, volumes }: Backup, members: r
       wallets.push({ ...wallet, name, loaded: false });
     }
   return { wallets: encodeWallets({ network, wallets }), answers: own?.answers, height: tip?.height };
-}
-
-/** Autoscalers leave a set alone at 0. Resolves with the members, to which they may have added until then. */
-async function stop(
-  context: BackupContext,
-  sets: readonly StatefulSet[],
-  replacesChain: boolean,
-): Promise<readonly Member[]> {
-  const { kube, namespace } = context;
-  context.log(`stopping ${sets.map(nameOf).join(" and ")}`);
-  for (const set of sets)
-    await scale(context, set, 0, {
-      [REPLICAS_ANNOTATION]: String(replicasOf(set)),
-      [CHAIN_ANNOTATION]: replacesChain ? "true" : null,
-    });
-  const { items } = await kube.list(resources.pods, { namespace });
-  for (const pod of items) {
-    const isLeftOver = pod.metadata?.labels?.app === ownName(context, VOLUME_POD_APP);
-    if (isLeftOver) await kube.delete(resources.pods, nameOf(pod), { namespace, gracePeriodSeconds: 1 }).catch(ifFound);
-    if (isLeftOver || sets.some((set) => nameOf(set) === nameOf(pod).replace(/-\d+$/, "")))
-      await untilGone(context, nameOf(pod));
-  }
-  return findMembers(context);
-}
-
-async function start(context: BackupContext, sets: readonly StatefulSet[]): Promise<void> {
-  for (const set of sets)
-    await scale(context, set, replicasOf(set), { [REPLICAS_ANNOTATION]: null, [CHAIN_ANNOTATION]: null });
-}
-
-function scale(
-  { kube, namespace }: BackupContext,
-  set: StatefulSet,
-  replicas: number,
-  annotations: Record<string, string | null>,
-) {
-  const patch = { metadata: { annotations }, spec: { replicas } };
-  return kube.patch(resources.statefulSets, nameOf(set), patch, { namespace });
 }
 
 /**
@@ -180,20 +150,16 @@ async function addWallets(context: BackupContext, pod: string, { name }: Member,
 /** Resolves with where the volume keeps former chains. */
 async function loadChain(context: BackupContext, pod: string, { name }: Member, file: string, isUnsaved: boolean) {
   const command = ["blockchain", "restore", ...(isUnsaved ? ["--keep"] : [])];
-  const streams = { input: createReadStream(file), output: new PassThrough() };
-  const setAside: string[] = [];
-  const lines = createInterface({ input: streams.output }).on("line", (line) => {
-    context.log(`${name}: ${line}`);
-    if (line.startsWith("kept ")) setAside.push(line.replace("kept ", `${name}:`));
-  });
-  try {
-    const piping = context.pipe({ name: pod, container: CONTAINER }, command, streams);
-    const [ended] = await Promise.all([piping.finally(() => streams.output.end()), once(lines, "close")]);
-    requireSuccess(name, ended);
-    return setAside;
-  } finally {
-    streams.input.destroy();
-  }
+  const { result, texts, ...ended } = await runWithProgress<{ readonly kept: readonly string[] }>(
+    { ...context, log: (line) => context.log(`${name}: ${line}`) },
+    { name: pod, container: CONTAINER },
+    command,
+    createReadStream(file),
+  );
+  requireSuccess(name, ended);
+  const setAside = (result?.kept ?? olderKeptIn(texts)).map((dir) => `${name}:${dir}`);
+  for (const location of setAside) context.log(`former data is kept in ${location}`);
+  return setAside;
 }
 
 async function untilServing(context: BackupContext, name: string, tip: ChainTip | undefined): Promise<void> {

@@ -35,12 +35,17 @@ async function nodeSettings() {
 }
 
 async function restore(keepsOld: boolean): Promise<void> {
-  const [{ readChain }, { replaceChain }] = await Promise.all([
+  const [{ readChain }, { replaceChain }, { progressLine, wantsJsonLines }] = await Promise.all([
     import("../copies/chain-stream.ts"),
     import("../copies/load-chain.ts"),
+    import("@coracle/backup"),
   ]);
   const copy = await readChain(process.stdin);
-  for (const dir of await replaceChain(await nodeSettings(), copy, print, { keepsOld })) print(`kept ${dir}`);
+  const isJson = wantsJsonLines(process.env);
+  const log = (line: string): void => print(isJson ? progressLine(line) : line);
+  const kept = await replaceChain(await nodeSettings(), copy, log, { keepsOld });
+  if (isJson) return print(JSON.stringify({ height: copy.tip.height, kept }));
+  for (const dir of kept) print(`kept ${dir}`);
   print(`restored ${copy.tip.height} blocks`);
 }
 

@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { loadConfig } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { readBackup, walletsText } from "../../src/backup/folder.ts";
-import { CHAIN_ANNOTATION, CONTAINER, REPLICAS_ANNOTATION } from "../../src/backup/members.ts";
+import { CHAIN_ANNOTATION, CONTAINER } from "../../src/backup/members.ts";
 import { restore } from "../../src/backup/restore.ts";
 import { readChain, streamChain } from "../../src/copies/chain-stream.ts";
 import { importWallets } from "../../src/copies/import-wallets.ts";
@@ -100,7 +100,10 @@ it("wallets alone are not restored while a restore of the chain is unfinished", 
   const { wallets, dir } = await stoppedNode(1);
   await writeFile(join(dir, "miner-0.wallets.dat"), wallets);
   const set = {
-    metadata: { name: "miner", annotations: { [REPLICAS_ANNOTATION]: "1", [CHAIN_ANNOTATION]: "true" } },
+    metadata: {
+      name: "miner",
+      annotations: { "coracle.dev/replicas-before-restore": "1", [CHAIN_ANNOTATION]: "true" },
+    },
     spec: { replicas: 0, template: { spec: { containers: [{ name: CONTAINER }] } } },
   };
   const kube = { list: async ({ plural }) => ({ items: plural === "statefulsets" ? [set] : [] }) };

@@ -19,10 +19,14 @@ import {
   linkAside,
   type RestoreOptions,
   readOutput,
+  resumeWorkload,
+  type StoppedRestore,
   unlinkAside,
-  untilRunning,
   volumePodOf,
   waitFor,
+  whileStopped,
+  withPod,
+  workloadOf,
 } from "@coracle/backup";
 import { checkedJson } from "@coracle/base/integrity";
 import { ifFound, ignoreExisting, isPodReady, nameOf, resources } from "@coracle/kube";
@@ -69,20 +73,25 @@ export async function restore(
   const before = only === undefined ? await readObjects(context, true).catch(ifFound) : undefined;
   const blocks: RestoredVolume[] = [];
   const changed = new Set<StatefulSet>();
+  const workloads = sets.map((set) => workloadOf(set));
   const notes: string[] = [];
-  try {
-    if (only === undefined) notes.push(...(await putObjects(context, objects)));
-    await Promise.all(sets.map((set) => stop(context, set)));
-    if (only === undefined) await restartSidecars(context);
+  const stopped: StoppedRestore = {
+    workloads,
+    app: ownName(context, RESTORE_POD_APP),
+    mayDiffer: () => only === undefined && changed.size > 0,
+    keepsStopped: true,
+    explain: (error, staysStopped) => (staysStopped ? partialRestoreError(error, changed.size, sets.length) : error),
+    undo: async () => before && applyObjects(context, before),
+  };
+  // Two processes with the same volume or the same key would break every guarantee of the chain.
+  await whileStopped(context, stopped, async () => {
+    if (only === undefined) {
+      notes.push(...(await putObjects(context, objects)));
+      await restartSidecars(context);
+    }
     const source = { file: join(folder, FILES.chain), ethereum: objects.ethereum, isUnsaved, before };
     for (const set of sets) blocks.push(await restoreVolume(context, set, source, changed));
-  } catch (error) {
-    if (only === undefined && changed.size > 0) throw partialRestoreError(error, changed.size, sets.length);
-    // Restart the validators with their old chains. Those that an earlier restore left stopped stay stopped.
-    if (before) await applyObjects(context, before);
-    await Promise.all(sets.map((set) => scale(context, set, set.spec?.replicas ?? 1)));
-    throw error;
-  }
+  });
   const last = blocks[0] as LastBlock;
   const needsPause = only === undefined && hasBridge(genesisAmong(objects.configMaps));
   const isPaused =
@@ -93,7 +102,8 @@ export async function restore(
       notes.push(`The archive of ${nameOf(sets[index] as StatefulSet)} begins anew. The old one is in ${archive}.`);
   if (needsPause) notes.push(isPaused ? PAUSED : `${NOT_PAUSED} Check at once: coracle audit ${targetOf(context)}`);
   const revision = only === undefined ? await beginRevision(context, last, isPaused) : undefined;
-  await Promise.all(sets.map((set) => scale(context, set, 1)));
+  // Not the recorded number: an interrupted restore of 0.2.0 has recorded none.
+  await Promise.all(workloads.map((workload) => resumeWorkload(context, workload, 1)));
   if (revision) await Promise.all(sets.map((set) => untilReady(context, `${nameOf(set)}-0`)));
   const outcome = revision
     ? `The chain goes on after it as ${revision}.`
@@ -125,19 +135,6 @@ const partialRestoreError = (error: unknown, done: number, all: number): MezoErr
     `${(error as Error).message.replace(/\.?$/, ".")} ${done} of ${all} validators may have the backup's chain, so all stay stopped. Restore again to finish.`,
     { cause: error },
   );
-
-const scale = ({ kube, namespace }: BackupContext, set: StatefulSet, replicas: number): Promise<unknown> =>
-  kube.patch(resources.statefulSets, nameOf(set), { spec: { replicas } }, { namespace });
-
-/**
- * Stops the validator and waits until its pod is gone. Two processes with the same volume or the same key would break
- * every guarantee of the chain.
- */
-async function stop(context: BackupContext, set: StatefulSet): Promise<void> {
-  await scale(context, set, 0);
-  context.log(`stopping ${nameOf(set)}`);
-  await waitFor(context, `${nameOf(set)} to stop`, async () => !(await podExists(context, `${nameOf(set)}-0`)));
-}
 
 /** A sidecar remembers signatures. It could pay a lost withdrawal with them, even after a clean audit. */
 async function restartSidecars(context: BackupContext): Promise<void> {
@@ -174,12 +171,9 @@ async function restoreVolume(
 ): Promise<RestoredVolume> {
   const { kube, namespace } = context;
   const restorer = volumePodOf(set, ownName(context, RESTORE_POD_APP));
-  const name = nameOf(restorer);
   const container = restorer.spec?.containers[0]?.name ?? "";
   await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);
-  await kube.create(resources.pods, restorer, { namespace }).catch(ignoreExisting);
-  try {
-    await untilRunning(context, name);
+  return withPod(context, restorer, async (name) => {
     context.log(`restoring ${nameOf(set)}`);
     const command = ["mezod", "restore", "--home", HOME];
     const chain = { pod: { name, container }, dir: `${HOME}/data/evm` };
@@ -198,10 +192,7 @@ async function restoreVolume(
     const setAside = (kept?.all ?? []).map((dir) => `${nameOf(set)}-0:${dir}`);
     for (const location of setAside) context.log(`former data is kept in ${location}`);
     return { ...(JSON.parse(stdout) as RestoredCopy), setAside };
-  } finally {
-    await kube.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0 });
-    await waitFor(context, `${name} to end`, async () => !(await podExists(context, name)));
-  }
+  });
 }
 
 /** A chain can be restored only with its genesis, which the backup's has replaced. */

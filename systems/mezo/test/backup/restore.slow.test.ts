@@ -53,10 +53,16 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
       if (objects.has(`${plural}/${object.metadata.name}`)) throw new KubeError("already-exists", "it exists");
       objects.set(`${plural}/${object.metadata.name}`, { ...object, status });
     },
-    patch: async ({ plural }, name, { data, spec }) => {
+    patch: async ({ plural }, name, { metadata, data, spec }) => {
       const before = objects.get(`${plural}/${name}`);
       objects.set(`${plural}/${name}`, {
         ...before,
+        ...(metadata && {
+          metadata: {
+            name,
+            annotations: Object.fromEntries(Object.entries(metadata.annotations).filter(([, value]) => value)),
+          },
+        }),
         ...(data && { data: { ...before.data, ...data } }),
         ...(spec && { spec: { ...before.spec, ...spec } }),
       });
@@ -114,6 +120,19 @@ it("restore leaves the validators stopped if it can't tell whether the first one
   await restore(context, { folder, only: undefined });
   expect(replicas()).toEqual([1, 1]);
   expect(["mezo-node-0-0", "mezo-node-1-0"].map(isReady)).toEqual([true, true]);
+});
+
+it("restore finishes an interrupted one of 0.2.0, which has recorded no replicas and left its pod", async () => {
+  await backup();
+  const { objects, replicas, context } = clusterThat(() => true);
+  for (const number of [0, 1]) objects.get(`statefulsets/mezo-node-${number}`).spec.replicas = 0;
+  // It has ended, so waiting for it to run would fail.
+  objects.set("pods/mezo-node-1-restore", {
+    metadata: { name: "mezo-node-1-restore", labels: { app: "mezo-restore" } },
+  });
+  await restore({ ...context, timeoutMs: 5000 }, { folder, only: undefined });
+  expect(replicas()).toEqual([1, 1]);
+  expect(objects.has("pods/mezo-node-1-restore")).toBe(false);
 });
 
 it("restore keeps an unsaved chain and its genesis on each volume", async () => {

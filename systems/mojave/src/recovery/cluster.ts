@@ -1,12 +1,9 @@
 /** Looks at the sequencers, volumes and Secrets of a rollup that may be partly down. */
-import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { PassThrough, type Readable } from "node:stream";
-import { type BackupContext, readOutput, untilRunning, waitFor } from "@coracle/backup";
+import { type BackupContext, readOutput, type Workload } from "@coracle/backup";
 import { type Address, toChecksumAddress } from "@coracle/evm";
-import { ifFound, isPodReady, type KubeObject, nameOf, type Resource, resources } from "@coracle/kube";
+import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { CONTAINER } from "../backup/context.ts";
+import { CONTAINER, NODES } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
 import { ownName } from "../names.ts";
 import type { SequencerStatus } from "../operator/status.ts";
@@ -55,19 +52,6 @@ export async function liveStatus(context: BackupContext): Promise<LiveStatus | u
 export const committedBatchOf = (live: LiveStatus | undefined, firstAccount: Address | undefined): number =>
   firstAccount && live?.accounts?.[0] === toChecksumAddress(firstAccount) ? live.committed : 0;
 
-/** Runs a command of the sequencer that prints its progress, and then its result in JSON. */
-export async function runWithProgress(context: BackupContext, name: string, args: readonly string[], input: Readable) {
-  const output = new PassThrough();
-  let result = "";
-  const lines = createInterface({ input: output }).on("line", (line) => {
-    if (line.startsWith("{")) result = line;
-    else context.log(line);
-  });
-  const piping = context.pipe({ name, container: CONTAINER }, ["mojave-sequencer", ...args], { input, output });
-  const [{ code, stderr }] = await Promise.all([piping.finally(() => output.end()), once(lines, "close")]);
-  return { code, stderr, result };
-}
-
 /** The pods that have this volume, whether or not they exist. `set` is as in the manifests. A pending PVC has none yet. */
 export async function podsWithVolume(context: BackupContext, volume: string, set: string): Promise<readonly string[]> {
   const { kube, namespace } = context;
@@ -91,30 +75,12 @@ export async function secretValues(
   return Object.fromEntries(entries.filter(([, value]) => value));
 }
 
-/** Resolves once the object is gone. */
-export async function remove<T extends KubeObject>(
-  context: BackupContext,
-  kind: Resource<T>,
-  name: string,
-  gracePeriodSeconds?: number,
-): Promise<void> {
+/** Every workload whose pods serve wallets through the nodes' Service. */
+export async function nodeWorkloads(context: BackupContext): Promise<readonly Workload[]> {
   const { kube, namespace } = context;
-  await kube
-    .delete(kind, name, { namespace, ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }) })
-    .catch(ifFound);
-  await waitFor(context, `${name} to be gone`, async () => !(await kube.get(kind, name, { namespace }).catch(ifFound)));
-}
-
-/** Runs a temporary pod while `use` does. */
-export async function withPod<T>(context: BackupContext, pod: Pod, use: (name: string) => Promise<T>): Promise<T> {
-  const name = nameOf(pod);
-  // An interrupted command may have left its pod.
-  await remove(context, resources.pods, name, 0);
-  await context.kube.create(resources.pods, pod, { namespace: context.namespace });
-  try {
-    await untilRunning(context, name);
-    return await use(name);
-  } finally {
-    await remove(context, resources.pods, name, 0);
-  }
+  const found: Workload[] = [];
+  for (const kind of [resources.statefulSets, resources.deployments] as Workload["kind"][])
+    for (const object of (await kube.list(kind, { namespace })).items)
+      if (object.spec?.template.metadata?.labels?.app === ownName(context, NODES)) found.push({ kind, object });
+  return found;
 }

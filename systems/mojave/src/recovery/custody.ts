@@ -3,7 +3,15 @@
  * another rollup's, since `coracle up` creates a new vault. No key is touched, and a replaced value is printed.
  */
 import { join } from "node:path";
-import { type BackupContext, readOutput, waitFor } from "@coracle/backup";
+import {
+  type BackupContext,
+  isInRestore,
+  readOutput,
+  resumeWorkload,
+  stopWorkload,
+  type Workload,
+  waitFor,
+} from "@coracle/backup";
 import { readText } from "@coracle/base/text";
 import { ifFound, nameOf, resources } from "@coracle/kube";
 import { CUSTODY_FILE, CUSTODY_MAP, SIGNERS } from "../backup/context.ts";
@@ -12,7 +20,6 @@ import { scriptsOf } from "../custody/setting.ts";
 import { codeOf, MojaveError } from "../errors.ts";
 import { ownName } from "../names.ts";
 import { runningPods } from "./cluster.ts";
-import { isInRestore, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
 export const FORMER_CUSTODY_ANNOTATION = "coracle.dev/custody-before-restore";
@@ -56,7 +63,7 @@ export async function restoreCustody(
     isChanged && current ? [`CUSTODY was "${current}". Keep this text if its vault holds coins.`] : [];
   if (isChanged) {
     for (const line of formerNotes) context.log(line);
-    if (signers) await stop(context, signers);
+    if (signers) await stopWorkload(context, signers);
     if (current && !isOfThisRollup(current)) await removeSignerData(context);
     const change = {
       metadata: { annotations: { [FORMER_CUSTODY_ANNOTATION]: current ?? null } },
@@ -65,7 +72,7 @@ export async function restoreCustody(
     await kube.patch(resources.configMaps, ownName(context, CUSTODY_MAP), change, { namespace });
   }
   const wasInterrupted = signers !== undefined && isInRestore(signers);
-  if (signers && (isChanged || wasInterrupted)) await resume(context, signers);
+  if (signers && (isChanged || wasInterrupted)) await resumeWorkload(context, signers);
   const hasSigners = firstScript !== recorded.keyScript;
   return [
     ...formerNotes,

@@ -8,6 +8,7 @@ import {
   readOutput,
   type SaveKeysOptions,
   volumePodOf,
+  withPod,
 } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { addressOfKey, type Bytes, toChecksumAddress, toHex } from "@coracle/evm";
@@ -29,7 +30,7 @@ import { ownName } from "../names.ts";
 import { configuredKey } from "../options/private-key.ts";
 import { exportText, parseKey, type SignerKey } from "../signer/key.ts";
 import { checkBackup } from "./check.ts";
-import { isRunning, podsWithVolume, secretValues, withPod } from "./cluster.ts";
+import { isRunning, podsWithVolume, secretValues } from "./cluster.ts";
 import { FORMER_CUSTODY_ANNOTATION } from "./custody.ts";
 
 const USAGE_EXIT_CODE = 2;

@@ -3,11 +3,11 @@
  * Bitcoin. The restore itself compares again, and executes the blocks (`rebuild/catch-up.ts`).
  */
 import { Readable } from "node:stream";
-import type { BackupContext, Loss, RestoreOptions } from "@coracle/backup";
+import { type BackupContext, type Loss, type RestoreOptions, runWithProgress } from "@coracle/backup";
 import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
 import { nameOf } from "@coracle/kube";
 import { type Comparison, FORCE_ADVICE } from "../backup/compare.ts";
-import { SEQUENCER_SECRET } from "../backup/context.ts";
+import { CONTAINER, SEQUENCER_SECRET } from "../backup/context.ts";
 import { type ComparisonRequest, encodeExcerpt } from "../backup/excerpt.ts";
 import { messageOf } from "../errors.ts";
 import { accountsIn } from "../leader/rotation.ts";
@@ -16,14 +16,7 @@ import { configuredKey } from "../options/private-key.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
-import {
-  committedBatchOf,
-  type LiveStatus,
-  liveStatus,
-  runningPods,
-  runWithProgress,
-  secretValues,
-} from "./cluster.ts";
+import { committedBatchOf, type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
 import { firstPodOf, requireWholeRollup } from "./restore.ts";
 
 export interface RestoreFacts extends Scope {
@@ -133,8 +126,10 @@ async function askBitcoin(
       records: encodeExcerpt(records),
     };
     const input = Readable.from([Buffer.from(`${JSON.stringify(request)}\n`)]);
-    const { code, result, stderr } = await runWithProgress(context, nameOf(pod), ["compare-backup"], input);
-    if (code === 0) return JSON.parse(result);
+    const target = { name: nameOf(pod), container: CONTAINER };
+    const command = ["mojave-sequencer", "compare-backup"];
+    const { code, result, stderr } = await runWithProgress<Comparison>(context, target, command, input);
+    if (code === 0 && result) return result;
     context.log(`Bitcoin could not be asked: ${stderr.trim()}`);
   } catch (error) {
     context.log(`Bitcoin could not be asked: ${messageOf(error)}`);

@@ -10,13 +10,24 @@ import {
   type BackupContext,
   type BackupResult,
   claimOf,
+  isInRestore,
   KILLED,
   linkAside,
   type RestoreOptions,
   readOutput,
+  removeObject,
+  replicasOf,
+  resizeWorkload,
+  resumeWorkload,
+  runWithProgress,
+  type StoppedRestore,
   unlinkAside,
   volumePodOf,
+  type Workload,
   waitFor,
+  whileStopped,
+  withPod,
+  workloadOf,
 } from "@coracle/backup";
 import { ifFound, ignoreExisting, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -30,11 +41,10 @@ import { ownName, type Scope, targetOf } from "../names.ts";
 import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
-import { committedBatchOf, type LiveStatus, liveStatus, remove, runWithProgress, withPod } from "./cluster.ts";
+import { committedBatchOf, type LiveStatus, liveStatus, nodeWorkloads } from "./cluster.ts";
 import { restoreCustody } from "./custody.ts";
 import { type LastBlock, untilServed } from "./served.ts";
 import { datadirIn, emptyVolumes, RESTORE_POD_APP } from "./volumes.ts";
-import { isInRestore, nodeWorkloads, replicasOf, resize, resume, stop, type Workload } from "./workloads.ts";
 
 const claims = resources.persistentVolumeClaims;
 export const firstPodOf = (scope: Scope): string => ownName(scope, `${SEQUENCERS}-0`);
@@ -61,7 +71,7 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     .get(resources.statefulSets, setName, { namespace: context.namespace })
     .catch(ifFound);
   if (!statefulSet) throw new MojaveError("missing", `There is no StatefulSet ${setName}. Apply the manifests first.`);
-  const sequencers = { kind: resources.statefulSets, object: statefulSet } as Workload;
+  const sequencers = workloadOf(statefulSet, { startsAlone: true });
   if (replicasOf(sequencers) === 0)
     throw new MojaveError("refused", `${setName} has 0 replicas, so nobody would serve the backup. Scale it up first.`);
   const { file, custody, ...backup } = await openBackup(options.folder, context.log);
@@ -69,16 +79,18 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
   const live = await liveStatus(context);
   const needsCatchUp = !isForced && mayLackCommitments(live, backup);
   const workloads = [sequencers, ...(await nodeWorkloads(context))];
-  const resumeAll = () => Promise.all(workloads.map((workload) => resume(context, workload)));
   const disk = { mayBeReplaced: isInRestore(sequencers) };
   const setAside: string[] = [];
-  let lastBlock: LastBlock;
-  let advice: readonly string[];
-  try {
-    await Promise.all(workloads.map((workload) => stop(context, workload)));
+  const stopped: StoppedRestore = {
+    workloads,
+    app: ownName(context, RESTORE_POD_APP),
+    mayDiffer: () => disk.mayBeReplaced,
+    explain: (cause, staysStopped) => (staysStopped ? partialRestoreError(context, cause) : cause),
+  };
+  const { lastBlock, advice } = await whileStopped(context, stopped, async () => {
     await context.kube.create(claims, claimOf(statefulSet), { namespace: context.namespace }).catch(ignoreExisting);
     const pod = restorePodOf(context, statefulSet, options, committedBatchOf(live, accountsIn(backup.records)[0]));
-    lastBlock = await withPod(context, pod, async (name) => {
+    const lastBlock = await withPod(context, pod, async (name) => {
       if (needsCatchUp) await requireCatchUp(context, name);
       const kept = isUnsaved ? await linkAside(context, datadirIn(name)) : undefined;
       setAside.push(...(kept?.all ?? []).map((dir) => `${firstPodOf(context)}:${dir}`));
@@ -90,14 +102,11 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     for (const { object } of workloads)
       setAside.push(...(await emptyVolumes(context, object as StatefulSet, isUnsaved)));
     for (const location of setAside) context.log(`former data is kept in ${location}`);
-    advice = await restoreCustody(context, custody, lastBlock.vaults);
+    const advice = await restoreCustody(context, custody, lastBlock.vaults);
     await startFirstSequencer(context, sequencers);
-  } catch (cause) {
-    if (disk.mayBeReplaced) throw partialRestoreError(context, cause);
-    await resumeAll();
-    throw cause;
-  }
-  await resumeAll();
+    return { lastBlock, advice };
+  });
+  await Promise.all(workloads.map((workload) => resumeWorkload(context, workload)));
   context.log("waiting for the other sequencers and the nodes");
   const text = [...reportOf(context, lastBlock, setAside), ...advice].join("\n");
   await untilServed(context, workloads, lastBlock).catch((cause: unknown) => {
@@ -143,8 +152,8 @@ const partialRestoreError = (context: Scope, cause: unknown): MojaveError =>
 
 async function startFirstSequencer(context: BackupContext, sequencers: Workload): Promise<void> {
   const { kube, namespace } = context;
-  await remove(context, resources.leases, ownName(context, LEASE));
-  await resize(context, sequencers, 1);
+  await removeObject(context, resources.leases, ownName(context, LEASE));
+  await resizeWorkload(context, sequencers, 1);
   context.log(`starting ${firstPodOf(context)}`);
   await waitFor(context, `${firstPodOf(context)} to lead`, async () => {
     const lease = await kube.get(resources.leases, ownName(context, LEASE), { namespace }).catch(ifFound);
@@ -189,16 +198,20 @@ async function requireCatchUp(context: BackupContext, name: string): Promise<voi
 /** Writes the backup to the first sequencer's volume, which the pod of this name has. */
 async function restoreVolume(context: BackupContext, name: string, file: string, disk: Disk): Promise<LastBlock> {
   context.log(`restoring ${firstPodOf(context)}`);
-  const args = ["restore", "--replace", "--id", firstPodOf(context)];
+  const command = ["mojave-sequencer", "restore", "--replace", "--id", firstPodOf(context)];
   const { mayBeReplaced } = disk;
   // If the connection breaks, the command may still succeed.
   disk.mayBeReplaced = true;
-  const { code, stderr, result } = await runWithProgress(context, name, args, createReadStream(file));
+  const { code, stderr, result } = await runWithProgress<LastBlock>(
+    context,
+    { name, container: CONTAINER },
+    command,
+    createReadStream(file),
+  );
   if (code !== 0) {
     if (code !== KILLED) disk.mayBeReplaced = mayBeReplaced;
     throw new MojaveError("invalid", `The backup was not restored: ${stderr.trim()}`);
   }
-  const lastBlock: LastBlock = JSON.parse(result || "{}");
-  if (isCount(lastBlock.height)) return lastBlock;
+  if (result && isCount(result.height)) return result;
   throw new MojaveError("invalid", `${name} did not say what it has restored.`);
 }

@@ -1,5 +1,5 @@
 /** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
-import { type BackupContext, readOutput, waitFor } from "@coracle/backup";
+import { type BackupContext, podsOf, readOutput, replicasOf, type Workload, waitFor } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "../backup/context.ts";
@@ -8,7 +8,6 @@ import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { ownName } from "../names.ts";
 import { isRunning, statusIn } from "./cluster.ts";
-import { podsOf, replicasOf, type Workload } from "./workloads.ts";
 
 export interface LastBlock {
   /** The folders with former data that may have another key. */

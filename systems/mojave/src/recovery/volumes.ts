@@ -1,11 +1,18 @@
 /** Empties the volumes of the pods that copy from the restored sequencer. */
-import { type BackupContext, claimOf, moveAside, removeFolder, volumePodOf } from "@coracle/backup";
+import {
+  type BackupContext,
+  claimOf,
+  moveAside,
+  removeFolder,
+  removeObject,
+  volumePodOf,
+  withPod,
+} from "@coracle/backup";
 import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { CONTAINER, SEQUENCERS } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { ownName } from "../names.ts";
-import { remove, withPod } from "./cluster.ts";
 
 export const RESTORE_POD_APP = "mojave-restore";
 /** On a PVC with data that a restore has set aside, so that later restores do not delete it. */
@@ -33,7 +40,7 @@ export async function emptyVolumes(context: BackupContext, set: StatefulSet, isU
       setAside.push(...(await emptyDatadir(context, set, Number(ordinal), isUnsaved)));
     else obsolete.push(nameOf(claim));
   }
-  await Promise.all(obsolete.map((name) => remove(context, claims, name)));
+  await Promise.all(obsolete.map((name) => removeObject(context, claims, name)));
   return setAside;
 }
 

@@ -18,7 +18,6 @@ import { publicKeyOf, scriptsOf } from "../../src/custody/setting.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { restoreCustody } from "../../src/recovery/custody.ts";
 import { restore } from "../../src/recovery/restore.ts";
-import { podsOf } from "../../src/recovery/workloads.ts";
 import { encodeLedger } from "../../src/settlement/ledger.ts";
 import { damaged, MARKS, smallBackup } from "../support/backup.ts";
 import { tempDir } from "../support/temporary.ts";
@@ -288,11 +287,4 @@ describe("during a restore, the setting CUSTODY (the bridge's multisig)", () => 
   it("is refused if its file in the backup is damaged", async () => {
     await expect(restored(fresh, "0;1:", {})).rejects.toThrow("Nothing was changed");
   });
-});
-
-it("restore finds a workload's pods by matchExpressions alone", async () => {
-  const items = [NODES, "other"].map((app) => ({ metadata: { labels: { app }, ownerReferences: [{}] } }));
-  const selector = { matchExpressions: [{ key: "app", operator: "In", values: [NODES] }] };
-  const kube = { list: async () => ({ items }) };
-  expect(await podsOf({ kube }, { object: { spec: { selector } } })).toEqual([items[0]]);
 });
