@@ -178,8 +178,9 @@ function leaseMethods(
     async leaseKeepAlive(id) {
       // A lagging member may not have applied the lease's grant yet.
       if (store.lease(id) === undefined) await proposer.barrier();
-      const ttl = await renewals.add(id);
-      return { header: header(), id, ttl };
+      const ttl = store.staleLeases.has(id) ? 0 : await renewals.add(id);
+      // A restore may have come before the renewal in the log.
+      return { header: header(), id, ttl: store.staleLeases.has(id) ? 0 : ttl };
     },
     async leaseTimeToLive(id, withKeys, signal) {
       await proposer.barrier(signal);

@@ -9,12 +9,13 @@ import { type Part, rows } from "../store/staged-restore.ts";
 import type { Store } from "../store/types.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Quota } from "./quota.ts";
+import { StaleLeases } from "./stale-leases.ts";
 import type { StagedRestores } from "./types.ts";
 
 export interface StagedRestoreOptions {
-  readonly store: Pick<Store, "stagedRestore">;
+  readonly store: Pick<Store, "stagedRestore" | "staleLeases" | "lease">;
   readonly proposer: Proposer;
-  readonly quota: Pick<Quota, "checkRestore">;
+  readonly quota: Pick<Quota, "checkRestore" | "deletableKeys">;
   readonly maxRequestBytes: number;
   /** 0 means no limit. */
   readonly quotaBytes: number;
@@ -28,6 +29,7 @@ const SPARE_BYTES = 1024;
 export function createStagedRestores(options: StagedRestoreOptions): StagedRestores & { tick(): void } {
   const { store, proposer, quota, maxRequestBytes, quotaBytes, nowMs } = options;
   const partBytes = maxRequestBytes + SPARE_BYTES;
+  const staleLeases = new StaleLeases(store, proposer, quota);
   let lastProgress = "";
   let lastProgressMs = 0;
 
@@ -51,11 +53,16 @@ export function createStagedRestores(options: StagedRestoreOptions): StagedResto
       // The limit for clients does not include the frame around the part.
       return proposer.propose("restorePart", part, { signal, maxBytes: partBytes + SPARE_BYTES });
     },
-    finish: (finish, signal) => proposer.propose("restoreFinish", finish, { signal }),
+    async finish(finish, signal) {
+      const finished = await proposer.propose("restoreFinish", { ...finish, marksStaleLeases: true }, { signal });
+      await staleLeases.end();
+      return finished;
+    },
     async drop(id, signal) {
       await proposer.propose("restoreDrop", { id, parts: Number.MAX_SAFE_INTEGER }, { signal });
     },
     tick() {
+      void staleLeases.end();
       const { id = "", parts = 0 } = store.stagedRestore ?? {};
       if (lastProgress !== `${id}/${parts}`) [lastProgress, lastProgressMs] = [`${id}/${parts}`, nowMs()];
       if (id === "" || nowMs() - lastProgressMs < IDLE_TIMEOUT_MS || !proposer.isLeader) return;

@@ -21,6 +21,7 @@ const restoreFinish = message("whitewater.ReplaceFinish", {
   parts: int(2),
   sum: int(3),
   isFirst: bool(4),
+  marksStaleLeases: bool(5),
 });
 const restoreDrop = message("whitewater.ReplaceDrop", { id: text(1), parts: int(2) });
 

@@ -47,6 +47,16 @@ export function* spanOf(keys: ReadonlySet<string>): Steps<Readonly<KeySpan>> {
 
 export class Leases {
   readonly #byId = new Map<bigint, Lease>();
+  readonly #stale = new Set<bigint>();
+
+  /** The leases that must end because of a restore. This member's own note: no command, snapshot or digest reads it. */
+  get stale(): ReadonlySet<bigint> {
+    return this.#stale;
+  }
+
+  markStale(ids: Iterable<bigint>): void {
+    for (const id of ids) this.#stale.add(id);
+  }
 
   get size(): number {
     return this.#byId.size;
@@ -81,6 +91,7 @@ export class Leases {
 
   remove(id: bigint): void {
     this.#byId.delete(id);
+    this.#stale.delete(id);
   }
 
   /** Moves a key from one lease to another; 0n stands for none. */

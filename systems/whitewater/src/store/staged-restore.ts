@@ -15,6 +15,7 @@ import { type Message, message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
 import { addBackupPart, type BackupMetadata, emptyMetadata, prepareRestoredKeys } from "./backup-restore.ts";
 import { Keyspace } from "./keyspace.ts";
+import { findStaleLeases } from "./stale-leases.ts";
 import { alarmKey, type State } from "./state.ts";
 import { BYTES_PER_KEY, STEP_KEYS, type Steps } from "./steps.ts";
 
@@ -114,7 +115,7 @@ export interface FinishRequest extends PartsChecksum {
 /** Puts the restore into effect. If that has already happened, returns the same result again. */
 export function* finish(
   state: State,
-  { id, parts, sum, isFirst }: FinishRequest,
+  { id, parts, sum, isFirst, marksStaleLeases }: FinishRequest & { readonly marksStaleLeases: boolean },
   events: AccountEvents,
 ): Steps<FinishedRestore> {
   if (state.finishedRestore?.id === id) return state.finishedRestore;
@@ -125,6 +126,8 @@ export function* finish(
   const { revision } = state.keys;
   const keysByLease = metadata === undefined ? new Map() : yield* prepareRestoredKeys(keys, metadata, revision);
   if (metadata === undefined) yield* keys.moveTo(revision + 1);
+  // Entries of earlier versions lack the flag. Their leases may have been put to new use since.
+  if (marksStaleLeases) state.leases.markStale(yield* findStaleLeases(state, keys, keysByLease));
   state.leases.applyRestore(metadata?.leases ?? [], keysByLease);
   for (const alarm of metadata?.alarms ?? []) state.alarms.set(alarmKey(alarm), alarm);
   if (metadata !== undefined) replaceAccounts(state.accounts, metadata, events);

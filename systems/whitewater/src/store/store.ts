@@ -112,6 +112,10 @@ class ReplicatedStore implements Store {
     return this.#state.leases.size;
   }
 
+  get staleLeases(): ReadonlySet<bigint> {
+    return this.#state.leases.stale;
+  }
+
   get stagedRestore(): State["stagedRestore"] {
     return this.#state.stagedRestore;
   }

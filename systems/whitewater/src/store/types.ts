@@ -44,6 +44,8 @@ export interface Store extends StateMachine {
   maxKeysIn(key: string, rangeEnd: string): number;
   /** Length of the key's present value; 0 if there is no such key. */
   valueBytesOf(key: string): number;
+  /** The leases whose keys a restore has changed, until they have ended. */
+  readonly staleLeases: ReadonlySet<bigint>;
   /** The restore whose parts are being collected. */
   readonly stagedRestore: StagedRestore | undefined;
   readonly massChanges: Pick<MassChanges, "between">;

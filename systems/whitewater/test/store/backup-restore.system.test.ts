@@ -1,9 +1,11 @@
 /** A copy that replaces all keys, with its revisions and leases. */
+import { until } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { backupPart } from "../../src/store/backup-restore.ts";
+import { commandNameOf, commands, encodeCommand } from "../../src/store/commands.ts";
 import { createStore } from "../../src/store/store.ts";
 import { sumOf } from "../etcd-file/copying.ts";
-import { localKv } from "../kv/local-raft.ts";
+import { localKv, localRaft } from "../kv/local-raft.ts";
 
 const rowOf = (key, modRevision, more = {}) => ({ key, createRevision: modRevision, modRevision, version: 1, ...more });
 const totalsOf = (revision, compactRevision) => ({
@@ -74,7 +76,7 @@ describe("a restored backup", () => {
     expect((await kv.put({ key: "a" })).header.revision).toBe(14);
   });
 
-  it("restores its leases with their keys, and existing leases lose their old keys", async () => {
+  it("restores its leases with their keys, and ends existing leases whose keys it changes", async () => {
     const { kv, store } = localKv();
     await kv.leaseGrant({ id: 7n, ttl: 100 });
     await kv.leaseGrant({ id: 8n, ttl: 100 });
@@ -88,14 +90,68 @@ describe("a restored backup", () => {
       totals: totalsOf(6),
     });
     const held = Array.from(store.leases(), ({ id, ttl, keys }) => [id, ttl, ...keys]);
-    expect(held).toEqual([
-      [7n, 100, "a"],
-      [8n, 100],
-      [9n, 60, "b"],
-    ]);
+    expect(held).toEqual([[9n, 60, "b"]]);
+    expect((await kv.leaseKeepAlive(8n)).ttl).toBe(0);
+    // Its holder had released the key, and would have kept it alive for ever.
+    expect((await kv.range({ key: "a" })).count).toBe(0);
     expect((await kv.leaseTimeToLive(9n, true)).ttl).toBeGreaterThan(50);
     await kv.leaseRevoke(9n);
     expect((await kv.range({ key: "b" })).count).toBe(0);
+  });
+
+  it.each([
+    ["keeps a lease whose key is the same in the backup", rowOf("lock", 2, { lease: 7n }), 100],
+    ["ends a lease whose key gets another value", rowOf("lock", 2, { lease: 7n, value: Buffer.from("x") }), 0],
+    ["ends a lease whose key gets another revision", rowOf("lock", 3, { lease: 7n }), 0],
+    ["ends a lease whose key goes to another lease", rowOf("lock", 2, { lease: 9n }), 0],
+  ])("%s, and keeps one without keys", async (_, row, ttl) => {
+    const { kv } = localKv();
+    for (const id of [7n, 8n]) await kv.leaseGrant({ id, ttl: 100 });
+    await kv.put({ key: "lock", lease: 7n });
+    await restore(kv, { leases: [7n, 9n].map((id) => ({ id, ttl: 100 })), versions: [row], totals: totalsOf(3) });
+    expect([(await kv.leaseKeepAlive(7n)).ttl, (await kv.leaseKeepAlive(8n)).ttl]).toEqual([ttl, 100]);
+  });
+
+  describe("that removes a lock", () => {
+    async function logOfRestore() {
+      const { kv, proposed } = localKv();
+      await kv.leaseGrant({ id: 7n, ttl: 100 });
+      await kv.put({ key: "lock", lease: 7n });
+      await restore(kv, { totals: totalsOf(1) });
+      return proposed;
+    }
+    /** Release 0.2.0 neither writes nor reads the flag. */
+    const withoutFlag = (command) =>
+      commandNameOf(command) === "restoreFinish"
+        ? encodeCommand("restoreFinish", {
+            ...commands.restoreFinish[1].decode(command.subarray(1)),
+            marksStaleLeases: false,
+          })
+        : command;
+
+    it("leaves the same leases after each entry on members that don't know the flag", async () => {
+      const [current, earlier] = [localRaft(), localRaft()];
+      const leasesOf = ({ store }) => Array.from(store.leases(), ({ id, renewals, keys }) => [id, renewals, ...keys]);
+      for (const command of await logOfRestore()) {
+        await current.raft.propose(command);
+        await earlier.raft.propose(withoutFlag(command));
+        expect([leasesOf(earlier), earlier.store.revision]).toEqual([leasesOf(current), current.store.revision]);
+      }
+      expect(leasesOf(earlier)).toEqual([]);
+    });
+
+    it("has another member end the lease if the one that served it dies first", async () => {
+      const { kv, raft, store } = localKv();
+      for (const command of (await logOfRestore()).slice(0, -1)) await raft.propose(command);
+      expect((await kv.leaseKeepAlive(7n)).ttl).toBe(0);
+      await until(() => store.lease(7n) === undefined);
+    });
+
+    it("ends no lease when it is replayed from a log of release 0.2.0", async () => {
+      const { kv, raft, store } = localKv();
+      for (const command of (await logOfRestore()).slice(0, -1)) await raft.propose(withoutFlag(command));
+      expect([(await kv.leaseKeepAlive(7n)).ttl, store.staleLeases.size]).toEqual([100, 0]);
+    });
   });
 
   it.each([
