@@ -45,6 +45,27 @@ const DAMAGES = {
   "a deleted meta file": ({ dir }: GuardedMember) => rmSync(join(dir, "log/meta.json")),
 };
 
+describe("volumes that are emptied under running members", () => {
+  const empty = ({ dir }: GuardedMember) => {
+    for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true });
+  };
+
+  it("a replica notices at its next write, and copies from the primary", async () => {
+    const members = await startGroup(3);
+    empty(members[2]);
+    await group.write("four");
+    await until(() => members[2].guard.quarantine.repairs === 1, "a repair");
+    await group.holds(ALL);
+  });
+
+  it.each([1, 3])("a group of %i confirms no write if all are emptied", async (size) => {
+    const members = await startGroup(size);
+    members.forEach(empty);
+    await expect(group.write("four")).rejects.toThrow();
+    expect(problemOf(members[0])).toBe("the file is missing");
+  });
+});
+
 describe("old volumes", () => {
   async function copyThenWrite(size: number) {
     await startGroup(size);

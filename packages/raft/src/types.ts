@@ -1,6 +1,14 @@
 /** The public interface of a Raft member: the state machine that a system supplies, and the API that it gets. */
 import type { Duplex } from "node:stream";
-import type { Damage, IntegrityProblem, MemberDigest, Pace, PartDigest, Repair } from "@coracle/base/integrity";
+import type {
+  Damage,
+  ElectionReport,
+  IntegrityProblem,
+  MemberDigest,
+  Pace,
+  PartDigest,
+  Repair,
+} from "@coracle/base/integrity";
 import type { RaftError } from "./errors.ts";
 
 /** A member as the log records it. */
@@ -181,6 +189,8 @@ export interface RaftIntegrity {
   problem(): IntegrityProblem | undefined;
   /** Sentences for an operator: why this member helps to elect no leader, and what `ignoreDamage` has cut off. */
   warnings(): readonly string[];
+  /** What tells, together with the other members' reports, whether they can elect a leader. */
+  election?(): ElectionReport;
   /** Of this member's last comparison, by the members' names. */
   digests(): readonly MemberDigest[];
   /** False while the state machine is incomplete or wrong. Serve no stale read and no backup from it then. */

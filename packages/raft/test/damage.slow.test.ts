@@ -1,7 +1,7 @@
 /** Real members whose files are damaged, cut or replaced by older ones. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Damage, damageIn, unpaced } from "@coracle/base/integrity";
+import { type Damage, damageIn, findLostMajority, unpaced } from "@coracle/base/integrity";
 import { copyVolume, dataFiles, eventually, until } from "@coracle/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Entry, RaftOptions } from "../src/index.ts";
@@ -174,6 +174,82 @@ describe("at a start", () => {
     }
     await untilWhole();
     expect(logged.filter((line) => line.includes("half-written"))).toHaveLength(3);
+  });
+});
+
+describe("with three of five members damaged", () => {
+  async function restartDamaged(members: readonly number[]) {
+    await crashAll();
+    for (const member of members) overwrite(fileOf(member, ".wal"), `command ${member};`);
+    for (const member of [1, 2, 3, 4, 5]) await group.start(member);
+    const reports = [1, 2, 3, 4, 5].map((each) => ({ member: `${each}`, election: integrityOf(each).election?.() }));
+    const found = findLostMajority(reports);
+    await crashAll();
+    for (const member of [1, 2, 3, 4, 5]) await group.start(member, { ignoreDamage: true });
+    return found;
+  }
+
+  it("the reports show that the intact ones have every write, and ignoreDamage loses none", async () => {
+    await open(5);
+    expect(await restartDamaged([1, 2, 3])).toMatchObject({ intact: ["4", "5"], complete: ["4", "5"] });
+    await untilWhole();
+  });
+
+  it("the reports promise nothing if only the damaged ones had the last write", async () => {
+    await open(5);
+    for (const member of [4, 5]) await group.leave(member);
+    await write(1);
+    expect(await restartDamaged([1, 2, 3])).toMatchObject({ intact: ["4", "5"], complete: [] });
+    written.pop();
+    await untilWhole();
+  });
+});
+
+describe("when folders are deleted under running members", () => {
+  const remove = (member: number) => rmSync(dirOf(member), { recursive: true, maxRetries: 5 });
+  const restartAll = async () => {
+    const members = [...group.members.keys()];
+    await crashAll();
+    for (const member of members) await group.start(member);
+  };
+
+  it.each([
+    [1, {}],
+    [1, SNAPSHOTS],
+    [3, SNAPSHOTS],
+  ])("a write that all %i confirm afterwards survives a crash, with all before it", async (size, options) => {
+    await open(size, options);
+    for (const member of group.members.keys()) remove(member);
+    await write(1);
+    await untilWhole();
+    await restartAll();
+    await untilWhole();
+    for (const { raft } of group.all) expect(raft.integrity.repairs).toBeGreaterThan(0);
+  });
+
+  it("an idle member writes its files anew without waiting for a scrub", async () => {
+    await open(1, SNAPSHOTS);
+    remove(1);
+    await until(() => integrityOf(1).repairs > 0);
+    await untilWhole();
+    await restartAll();
+    await untilWhole();
+  });
+
+  it("a member that can't write them anew confirms nothing and says so, until it can", async () => {
+    await open(1);
+    remove(1);
+    // A folder in its place keeps the identity from being written.
+    const obstacle = join(dirOf(1), "member.json");
+    mkdirSync(obstacle, { recursive: true });
+    const writing = write(1);
+    await until(() => integrityOf(1).problem()?.remedy !== undefined);
+    expect([written.length, integrityOf(1).problem()?.state]).toEqual([20, "repairing"]);
+    rmSync(obstacle, { recursive: true });
+    await writing;
+    await untilWhole();
+    await restartAll();
+    await untilWhole();
   });
 });
 

@@ -29,7 +29,7 @@ export async function readDurableEnd(dir: string): Promise<number> {
 
 export class DurableEnd {
   /** Undefined if the disk was too full to create it. */
-  readonly #file: FileHandle | undefined;
+  #file: FileHandle | undefined;
   readonly #bytes = Buffer.alloc(MARK_BYTES);
   readonly #indexBytes = this.#bytes.subarray(4);
   #syncTimer: NodeJS.Timeout | undefined;
@@ -56,6 +56,14 @@ export class DurableEnd {
   async lower(index: number): Promise<void> {
     if (!this.#write(index)) await this.#file?.truncate(0);
     await this.#file?.datasync();
+  }
+
+  /** Writes the mark to a new file, after the old one was deleted. */
+  async recreate(dir: string, index: number): Promise<void> {
+    const old = this.#file;
+    this.#file = await open(join(dir, FILE), constants.O_RDWR | constants.O_CREAT, 0o600);
+    await old?.close();
+    await this.lower(index);
   }
 
   async close(): Promise<void> {

@@ -5,7 +5,8 @@
  */
 
 export { WalError } from "./errors.ts";
-export { LOCK_FILE, lockFolder } from "./lock.ts";
+export { FolderLock, LOCK_FILE, lockFolder } from "./lock.ts";
+export { openWal } from "./open.ts";
 export { replaceFile, reserveRoomFor } from "./replace.ts";
+export { readIntactTail } from "./tail.ts";
 export type { AppendOptions, Compactor, LostTail, OpenWal, Wal, WalOptions } from "./types.ts";
-export { openWal } from "./wal.ts";

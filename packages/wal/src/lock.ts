@@ -3,9 +3,10 @@
  * containers that share the volume, a frozen owner keeps it, and a dead one loses it.
  */
 import { constants, existsSync } from "node:fs";
-import { type FileHandle, open, rm, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { type FileHandle, mkdir, open, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { codeOf, isNoSpace, messageOf } from "@coracle/base";
+import { syncPath } from "@coracle/base/files";
 import { locked } from "./errors.ts";
 import { lockAmongNeighbours } from "./process-lock.ts";
 
@@ -31,6 +32,34 @@ export async function lockFolder(dir: string): Promise<Unlock> {
   } catch (error) {
     await unlockNeighbours();
     throw error;
+  }
+}
+
+/** A lock for an owner that outlives the deletion of its folder. */
+export class FolderLock {
+  readonly #dir: string;
+  #unlock: Unlock;
+
+  private constructor(dir: string, unlock: Unlock) {
+    this.#dir = dir;
+    this.#unlock = unlock;
+  }
+
+  /** Rejects as `lockFolder` does. */
+  static async take(dir: string): Promise<FolderLock> {
+    return new FolderLock(dir, await lockFolder(dir));
+  }
+
+  /** Creates the folder if it is gone, and locks it again. Rejects with `locked` if another process was faster. */
+  async renew(): Promise<void> {
+    await mkdir(this.#dir, { recursive: true, mode: 0o700 });
+    await syncPath(dirname(this.#dir));
+    await this.#unlock();
+    this.#unlock = await lockFolder(this.#dir);
+  }
+
+  release(): Promise<void> {
+    return this.#unlock();
   }
 }
 

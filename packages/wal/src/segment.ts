@@ -3,16 +3,18 @@
  * zeros are preallocated, to make syncs cheaper and to let appends go on when the disk fills up. A sparse index in
  * memory maps some records to their offsets, and reads walk forward from the nearest one.
  */
-import { constants, write, writev } from "node:fs";
+import { constants, fstatSync, statSync, write, writev } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isNoSpace } from "@coracle/base";
+import { replaceFile } from "@coracle/base/files";
 import { corrupt } from "./errors.ts";
 import { RECORD_HEADER_BYTES, readHeader, readIndex, recordBytesAt, verifyRecord, writeIndex } from "./record.ts";
 import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
 
 const magic = Buffer.from("CORACLE1", "latin1");
 const SEGMENT_HEADER_BYTES = 16;
+const COPY_BYTES = 1 << 20;
 
 /**
  * With this flag, a write is durable when it returns. Writing and syncing are one call, and so one trip to a thread
@@ -62,7 +64,8 @@ export class Segment {
   nextIndex: number;
   /** Whether `recover` found other bytes than zeros after the records. `trim` must then come before any append. */
   isTorn = false;
-  readonly #file: FileHandle;
+  #file: FileHandle;
+  #inode: number;
   #sparseIndex: IndexEntry[];
   /** Size of the file. Everything after the records is zeros. */
   #fileBytes: number;
@@ -84,6 +87,7 @@ export class Segment {
     reserveBytes: number,
   ) {
     this.#file = file;
+    this.#inode = fstatSync(file.fd).ino;
     this.path = path;
     this.firstIndex = firstIndex;
     this.nextIndex = nextIndex;
@@ -292,6 +296,23 @@ export class Segment {
     this.nextIndex = index + 1;
     this.#sparseIndex = this.#sparseIndex.filter((entry) => entry.index <= index);
     await this.trim();
+  }
+
+  /** Whether `path` still names the open file. Synchronous, because that costs less than the trip to another thread. */
+  isInPlace(): boolean {
+    return statSync(this.path, { throwIfNoEntry: false })?.ino === this.#inode;
+  }
+
+  /** Durably copies the open file to `path`, and goes on with the copy. No write may run meanwhile. */
+  async rewrite(): Promise<void> {
+    await replaceFile(this.path, async (copy) => {
+      for (let at = 0; at < this.end; at += COPY_BYTES) await copy.writeFile(await this.#readAt(at, COPY_BYTES));
+    });
+    const old = this.#file;
+    this.#file = await open(this.path, OPEN);
+    this.#inode = fstatSync(this.#file.fd).ino;
+    this.#fileBytes = this.end;
+    await old.close();
   }
 
   close(): Promise<void> {

@@ -32,6 +32,12 @@ export interface WalOptions {
   readonly onLostTail?: (loss: LostTail) => void | Promise<void>;
   /** Called at open before a half-written record, which was never acknowledged, is cut off after `lastIndex`. */
   readonly onTornTail?: (file: string, lastIndex: number) => void;
+  /**
+   * Called if the newest segment was deleted, moved or replaced while the log is open. Nothing is acknowledged until it
+   * has resolved, so it must not wait for the log. `rewrite` writes the log's files anew, and may be tried again. If the
+   * call rejects, the log fails. Default: the log fails with an error that `damageIn` recognizes.
+   */
+  readonly onMissing?: (damage: Damage, rewrite: () => Promise<void>) => void | Promise<void>;
 }
 
 /** The records after `lastIndex` are lost. They reached at least to `durableIndex`; after a power cut, maybe further. */
@@ -42,6 +48,8 @@ export interface LostTail extends Damage {
 
 /** A log in files. */
 export interface OpenWal extends Wal {
+  /** The newest segment's path, if that file is no longer there. Each use asks the file system. */
+  readonly missingFile?: string | undefined;
   /** Reads all records again and checks them, while appends go on. Rejects with `corrupt`. */
   scrub(pace: Pace): Promise<void>;
 }

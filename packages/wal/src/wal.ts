@@ -6,47 +6,26 @@
  * On a full disk, appends are retried, and operations that free space may overtake them. Any other write error fails
  * the log for good. The "reserve" is disk space allocated in advance after the last record (`reserveBytes`).
  */
-import { mkdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { isNoSpace } from "@coracle/base";
 import { damageIn, type Pace, partOf } from "@coracle/base/integrity";
 import type { DurableEnd } from "./durable-end.ts";
 import { WalError } from "./errors.ts";
-import { lockFolder } from "./lock.ts";
+import type { FolderLock } from "./lock.ts";
+import { rewriteMissing } from "./missing.ts";
 import type { Operation } from "./operation.ts";
 import { RecordEncoder } from "./record.ts";
-import { type Recovered, recover, refuseLostTail } from "./recover.ts";
+import type { Recovered } from "./recover.ts";
 import { syncFolder } from "./replace.ts";
 import { scrubSegment } from "./scrub.ts";
 import { Segment } from "./segment.ts";
 import type { AppendOptions, Compactor, OpenWal, WalOptions } from "./types.ts";
 
-const MEBIBYTE = 1 << 20;
-
-/**
- * Opens the log in a folder and recovers it: a torn tail is cut. Rejects with WalError `corrupt` (an acknowledged
- * record is unreadable or lost; nothing was changed), or `locked` (another process uses the folder).
- */
-export async function openWal(options: WalOptions): Promise<OpenWal> {
-  const { dir, segmentBytes = 64 * MEBIBYTE, maxRecordBytes = 64 * MEBIBYTE } = options;
-  const { onFull = () => {}, retryMs = 250, reserveBytes = 0, scansLazily = false } = options;
-  const { onLostTail = refuseLostTail, onTornTail = () => {} } = options;
-  await mkdir(dir, { recursive: true, mode: 0o700 });
-  const unlock = await lockFolder(dir);
-  try {
-    const limits = { segmentBytes, maxRecordBytes, retryMs, reserveBytes };
-    const resolved = { ...limits, dir, scansLazily, onFull, onLostTail, onTornTail };
-    return new SegmentedWal(resolved, await recover(resolved), unlock);
-  } catch (error) {
-    await unlock();
-    throw error;
-  }
-}
-
-class SegmentedWal implements OpenWal {
+export class SegmentedWal implements OpenWal {
   readonly #options: Required<WalOptions>;
   readonly #segments: Segment[];
   readonly #durableEnd: DurableEnd;
-  readonly #unlock: () => Promise<void>;
+  readonly #lock: FolderLock;
   readonly #encoder = new RecordEncoder();
   #queue: Operation[] = [];
   #draining: Promise<void> | undefined;
@@ -63,11 +42,11 @@ class SegmentedWal implements OpenWal {
   #nextIndex: number;
   #durableIndex: number;
 
-  constructor(options: Required<WalOptions>, { segments, durableEnd }: Recovered, unlock: () => Promise<void>) {
+  constructor(options: Required<WalOptions>, { segments, durableEnd }: Recovered, lock: FolderLock) {
     this.#options = options;
     this.#segments = segments;
     this.#durableEnd = durableEnd;
-    this.#unlock = unlock;
+    this.#lock = lock;
     this.#nextIndex = this.#lastSegment.nextIndex;
     this.#durableIndex = this.lastIndex;
   }
@@ -87,6 +66,11 @@ class SegmentedWal implements OpenWal {
 
   get sizeBytes(): number {
     return this.#segments.reduce((sum, segment) => sum + segment.end, 0);
+  }
+
+  get missingFile(): string | undefined {
+    const segment = this.#segments.at(-1);
+    return segment?.isInPlace() === false ? segment.path : undefined;
   }
 
   get #lastSegment(): Segment {
@@ -193,7 +177,7 @@ class SegmentedWal implements OpenWal {
     if (this.#failure?.code === "closed") return;
     this.#failure = new WalError("closed", `The log in ${this.#options.dir} is closed.`);
     await Promise.all([...this.#segments, this.#durableEnd].map((file) => file.close()));
-    await this.#unlock();
+    await this.#lock.release();
   }
 
   #isAheadOfDisk(index: number): boolean {
@@ -246,6 +230,7 @@ class SegmentedWal implements OpenWal {
     try {
       this.#throwIfFailed();
       const run = batch[0]?.run;
+      if ((run || this.#isRollDue) && this.missingFile) await this.#requireFiles();
       await (run ? run() : this.#commitWithRetries(batch));
       for (const operation of batch) operation.resolve();
     } catch (error) {
@@ -265,6 +250,17 @@ class SegmentedWal implements OpenWal {
       if (isRetry) await this.#makeRoom();
       if (!isRetry || !(await this.#discardIfDropped(batch))) await this.#commit(batch);
     });
+    // A write to a deleted file succeeds, but no later process can read it.
+    if (this.missingFile) await this.#requireFiles();
+    this.#durableIndex = this.#lastSegment.nextIndex - 1;
+    this.#durableEnd.raise(this.#durableIndex);
+  }
+
+  async #requireFiles(): Promise<void> {
+    const { dir, onMissing } = this.#options;
+    const rewrite = () => rewriteMissing(dir, this.#lock, this.#durableEnd, this.#durableIndex, this.#segments);
+    for (let file = this.missingFile; file; file = this.missingFile)
+      await onMissing({ file, problem: "the file is missing" }, rewrite);
   }
 
   /** Repeats `write` for as long as it fails for lack of space. */
@@ -321,15 +317,15 @@ class SegmentedWal implements OpenWal {
 
   async #commit(batch: Operation[]): Promise<void> {
     // With a reserve, the present segment still has space on a full disk, so don't wait for a new one.
-    if (this.#lastSegment.end >= this.#options.segmentBytes)
-      await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
+    if (this.#isRollDue) await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
     const payloads: Uint8Array[] = [];
     for (const { records = [] } of batch) for (const record of records) payloads.push(record);
     const encoded = this.#encoder.encode(payloads, (batch[0] as Operation).firstIndex, this.#durableIndex);
-    const segment = this.#lastSegment;
-    await segment.append(encoded);
-    this.#durableIndex = segment.nextIndex - 1;
-    this.#durableEnd.raise(this.#durableIndex);
+    await this.#lastSegment.append(encoded);
+  }
+
+  get #isRollDue(): boolean {
+    return this.#lastSegment.end >= this.#options.segmentBytes;
   }
 
   async #roll(): Promise<void> {

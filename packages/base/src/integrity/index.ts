@@ -4,7 +4,14 @@ export { type Damage, DamageError, damageIn } from "../errors.ts";
 export { checkedJson, parseCheckedJson } from "./checked-json.ts";
 export { compareMembers, type PartDigest, type PartDigests } from "./compare.ts";
 export { DigestRequests } from "./digest-requests.ts";
+export { findLostMajority, type LostMajority } from "./lost-majority.ts";
 export { createPace, type Pace, partOf, unpaced } from "./pace.ts";
 export { Quarantine, type Repair } from "./quarantine.ts";
-export { INTEGRITY_PATH, type IntegrityProblem, type IntegrityReport, VERIFY_PATH } from "./report.ts";
+export {
+  type ElectionReport,
+  INTEGRITY_PATH,
+  type IntegrityProblem,
+  type IntegrityReport,
+  VERIFY_PATH,
+} from "./report.ts";
 export { type DigestVerdict, judgeDigests, type MemberDigest } from "./verdict.ts";

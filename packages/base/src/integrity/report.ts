@@ -19,6 +19,18 @@ export interface IntegrityProblem extends Damage {
   readonly remedy?: string;
 }
 
+/** What a member of a Raft group can contribute to an election. */
+export interface ElectionReport {
+  readonly id: string;
+  /** False if it lacks entries that it has acknowledged. It then helps to elect nobody. */
+  readonly isIntact: boolean;
+  readonly hasLeader: boolean;
+  /** As its own log names them. */
+  readonly voters: readonly { readonly id: string; readonly name: string }[];
+  /** Its last entry. For a damaged member, the last that it had before the damage; absent if its files don't tell. */
+  readonly logEnd?: { readonly term: number; readonly index: number } | undefined;
+}
+
 export interface IntegrityReport {
   readonly member: string;
   /** The members of one group, such as a shard, hold the same data. */
@@ -28,6 +40,8 @@ export interface IntegrityReport {
   readonly problem?: IntegrityProblem | undefined;
   /** Sentences about this member for an operator, such as why it can't lead. */
   readonly warnings?: readonly string[] | undefined;
+  /** Only in systems whose members elect their leader by majority. */
+  readonly election?: ElectionReport | undefined;
   /** Of the check that is under way, from 0 to 1. */
   readonly progress?: number | undefined;
   /** The last check that ended, with the reason if it could not be completed, and the damage if it found some. */

@@ -69,6 +69,7 @@ class Monitor implements IntegrityMonitor {
       run: this.#run,
       problem: source.problem(),
       warnings: source.warnings?.(),
+      election: source.election?.(),
       progress: this.#progress,
       lastCheck: this.#lastCheck,
       intactAgoMs: this.#intactAt === undefined ? undefined : Math.round(performance.now() - this.#intactAt),

@@ -1,6 +1,7 @@
 /** The types of `monitorIntegrity`. */
 import type {
   Damage,
+  ElectionReport,
   IntegrityProblem,
   IntegrityReport,
   MemberDigest,
@@ -23,6 +24,8 @@ export interface IntegritySource {
   problem(): IntegrityProblem | undefined;
   /** See `IntegrityReport.warnings`. Must be cheap. */
   warnings?(): readonly string[];
+  /** See `IntegrityReport.election`. Must be cheap. */
+  election?(): ElectionReport | undefined;
   /**
    * A leader's: those of all members from its last comparison. A chain's member: its own, at its newest final heights.
    * Must be cheap.

@@ -275,6 +275,7 @@ export class RaftDriver implements RaftMember {
   #expire(): void {
     this.#proposals.expire(performance.now() - this.#settings.timing.requestMs);
     this.#reads.expire();
+    if (!this.#error) this.integrity.lookForMissingFiles();
     this.#forwarder.flushReceipts();
   }
 

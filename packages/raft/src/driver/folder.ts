@@ -1,20 +1,21 @@
 /** All files of a member. It checks them at the start, and leaves damaged ones untouched until `startAnew`. */
+import { existsSync } from "node:fs";
 import { mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isNoSpace } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
 import { freeBytesOn } from "@coracle/base/disk";
 import { type Damage, damageIn, type Pace, partOf, Quarantine, unpaced } from "@coracle/base/integrity";
-import { lockFolder } from "@coracle/wal";
+import { FolderLock, LOCK_FILE } from "@coracle/wal";
 import { EMPTY_MEMBERSHIP } from "../core/membership.ts";
-import type { RestoredState } from "../core/types.ts";
+import type { Position, RestoredState } from "../core/types.ts";
 import { assert, corrupt } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { CommitMark, MARK_FILE, type Mark, readMark } from "./commit-mark.ts";
 import { checkOwner, claimFolder, IDENTITY_FILE, readFolderIdentity } from "./identity.ts";
 import { salvage, salvagedFolders } from "./salvage.ts";
 import { SNAPSHOTS_FOLDER, SnapshotStore } from "./snapshot-store.ts";
-import { LOG_FOLDER, Storage, storageFailure } from "./storage.ts";
+import { LOG_FOLDER, readLogEnd, Storage, storageFailure } from "./storage.ts";
 
 const DAMAGED: RestoredState = {
   hardState: { term: 0, vote: undefined },
@@ -29,30 +30,34 @@ export class Folder {
   readonly snapshots: SnapshotStore;
   /** Called when the disk becomes full, or has room again. */
   onFull: (isFull: boolean) => void = () => {};
+  /** Called when the log was deleted. No write to it completes before this has; see `WalOptions.onMissing`. */
+  onMissing: (damage: Damage, rewriteLog: () => Promise<void>) => Promise<void> = (damage) =>
+    Promise.reject(corrupt(damage));
   readonly #settings: Settings;
-  readonly #unlock: () => Promise<void>;
+  readonly #lock: FolderLock;
   readonly #serially = createSerialQueue();
   #storage: Storage | undefined;
   #mark: CommitMark | undefined;
   #skipped: readonly string[] = [];
   #salvaged: readonly string[] = [];
   #damage: Damage | undefined;
+  #damagedLogEnd: Position | undefined;
 
-  private constructor(settings: Settings, quarantine: Quarantine, unlock: () => Promise<void>) {
+  private constructor(settings: Settings, quarantine: Quarantine, lock: FolderLock) {
     this.#settings = settings;
     this.quarantine = quarantine;
-    this.#unlock = unlock;
+    this.#lock = lock;
     this.snapshots = new SnapshotStore(settings.dir, settings.clusterId);
   }
 
   static async lock(settings: Settings): Promise<Folder> {
     await mkdir(settings.dir, { recursive: true, mode: 0o700 });
-    let unlock: (() => Promise<void>) | undefined;
+    let lock: FolderLock | undefined;
     try {
-      unlock = await lockFolder(settings.dir);
-      return new Folder(settings, await Quarantine.open(settings.dir), unlock);
+      lock = await FolderLock.take(settings.dir);
+      return new Folder(settings, await Quarantine.open(settings.dir), lock);
     } catch (error) {
-      await unlock?.();
+      await lock?.release();
       throw storageFailure(error);
     }
   }
@@ -65,6 +70,17 @@ export class Folder {
   /** What `load` found, until the files are set aside. It is not recorded, so an operator may put a file back. */
   get damage(): Damage | undefined {
     return this.#damage;
+  }
+
+  /** While there is `damage`: where the log ended, if the files still tell. */
+  get damagedLogEnd(): Position | undefined {
+    return this.#damage && this.#damagedLogEnd;
+  }
+
+  /** A file that the next start needs, and that was deleted. Reads no content. */
+  get missingFile(): string | undefined {
+    const files = [join(this.#settings.dir, IDENTITY_FILE), this.snapshots.newest?.path];
+    return this.storage.missingFile ?? files.find((file) => file !== undefined && !existsSync(file));
   }
 
   get skipped(): readonly string[] {
@@ -91,6 +107,8 @@ export class Folder {
       // A copy from the leader may be a replay of its whole log, which needs an empty state.
       if (!this.#damage || !selfRepair || isAlone || stateMachine.applied() > 0) throw error;
       logger.error({ ...this.#damage }, "this member's data is damaged; it waits for an intact majority to copy from");
+      // A log that was being rewritten or copied may end before entries that this member has acknowledged.
+      if (!this.quarantine.phase) this.#damagedLogEnd = await readLogEnd(dir).catch(() => undefined);
       return DAMAGED;
     }
   }
@@ -135,6 +153,7 @@ export class Folder {
       limits.segmentBytes,
       (isFull) => this.onFull(isFull),
       (file, lastRecord) => logger.warn({ file, lastRecord }, "cut a half-written record off the end of the log"),
+      (damage, rewriteLog) => this.onMissing(damage, rewriteLog),
     );
   }
 
@@ -181,6 +200,24 @@ export class Folder {
     this.#damage = undefined;
   }
 
+  /**
+   * Begins a repair of files that may have been deleted with their folder. The identity comes first: with it, the next
+   * start takes a folder without a log for damaged, and not for new.
+   */
+  async reclaim(): Promise<void> {
+    const { dir } = this.#settings;
+    await this.#serially(async () => {
+      if (!existsSync(join(dir, LOCK_FILE))) await this.#lock.renew();
+    });
+    await this.writeIdentity();
+    await this.#serially(async () => {
+      await mkdir(join(dir, SNAPSHOTS_FOLDER), { recursive: true, mode: 0o700 });
+      const old = this.#mark;
+      this.#mark = await CommitMark.open(dir);
+      await old?.close();
+    });
+  }
+
   writeIdentity(): Promise<void> {
     const { dir, id, clusterId } = this.#settings;
     return this.#serially(() =>
@@ -216,7 +253,7 @@ export class Folder {
     await this.closeLog();
     await this.#serially(async () => this.#mark?.close());
     this.#mark = undefined;
-    await this.#unlock();
+    await this.#lock.release();
   }
 }
 

@@ -2,22 +2,26 @@
  * Finds and repairs damage while a member runs. What the repair is depends on what can still be trusted:
  *
  * - A file is damaged, but the state and the log in memory were read before. The files are written anew from memory.
+ * - The log was deleted. The same, but no write completes until then, so the member confirms nothing.
  * - The state differs from the majority's. The member records that and fails; its next start copies from the leader.
  * - Damage was found at the start. The core decides when to copy (`core/recovery.ts`), and this records its steps.
  */
+import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import {
   createPace,
   type Damage,
   damageIn,
+  type ElectionReport,
   type IntegrityProblem,
   type MemberDigest,
   type Pace,
   partOf,
   type Repair,
+  unpaced,
 } from "@coracle/base/integrity";
 import { memberOf } from "../core/membership.ts";
-import { whyNoElection } from "../core/recovery.ts";
+import { lastPosition, whyNoElection } from "../core/recovery.ts";
 import type { RecoveryEvent } from "../core/types.ts";
 import { corrupt, RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
@@ -28,8 +32,12 @@ import type { LeaderCalls } from "./leader-calls.ts";
 import type { Snapshotter } from "./snapshotter.ts";
 import type { Stepper } from "./stepper.ts";
 
+const FIRST_RETRY_MS = 250;
 const RETRY_MS = 5000;
 const CONTRADICTED = "a leader lacks entries that are committed here, so this member keeps them and takes no part";
+
+const remedyFor = (failure: string): string =>
+  `It can't write its files anew (${failure}), and keeps trying. Its memory may hold the last copy, so take a backup before you restart it`;
 
 interface IntegrityParts extends ComparisonParts {
   readonly settings: Settings;
@@ -45,12 +53,18 @@ export class Integrity implements RaftIntegrity {
   readonly #stopped = new AbortController();
   readonly #tasks = new Set<Promise<unknown>>();
   #rewrite: IntegrityProblem | undefined;
+  /** Set while writes wait for a deleted log. */
+  #missingLog: IntegrityProblem | undefined;
+  /** Why the last attempt to write the files anew has failed. */
+  #repairFailure: string | undefined;
+  #lastMissingFile: string | undefined;
   #difference: IntegrityProblem | undefined;
   #digests: readonly MemberDigest[] = [];
   #isOutvoted = false;
 
   constructor(parts: IntegrityParts) {
     this.#parts = parts;
+    parts.folder.onMissing = (damage, rewriteLog) => this.#onMissingLog(damage, rewriteLog);
   }
 
   get repairs(): number {
@@ -71,7 +85,8 @@ export class Integrity implements RaftIntegrity {
     const { damage, phase } = folder.quarantine;
     if (core.state.hasDiverged) return { state: "diverged", file: settings.dir, problem: CONTRADICTED };
     if (folder.damage) return { state: "damaged", ...folder.damage };
-    if (this.#rewrite) return this.#rewrite;
+    const repair = this.#missingLog ?? this.#rewrite;
+    if (repair) return this.#repairFailure ? { ...repair, remedy: remedyFor(this.#repairFailure) } : repair;
     if (damage) return { state: phase === "copying" ? "repairing" : "damaged", ...damage };
     return core.isLeading ? this.#difference : undefined;
   }
@@ -87,6 +102,18 @@ export class Integrity implements RaftIntegrity {
           `Once you have checked the data, delete the originals: ${folder.salvaged.join(" ")}`,
       );
     return warnings;
+  }
+
+  election(): ElectionReport {
+    const { folder, core, settings } = this.#parts;
+    const isIntact = !core.state.recovery?.loss && !core.state.hasDiverged;
+    return {
+      id: settings.id,
+      isIntact,
+      hasLeader: core.leader !== undefined,
+      voters: core.membership.members.flatMap(({ id, name, isLearner }) => (isLearner ? [] : { id, name })),
+      logEnd: isIntact ? lastPosition(core.state) : folder.damagedLogEnd,
+    };
   }
 
   digests(): readonly MemberDigest[] {
@@ -156,8 +183,53 @@ export class Integrity implements RaftIntegrity {
     if (damage) this.onDamage(damage);
   }
 
+  /** Call this a few times a second. Without writes, only the next scrub would notice that the volume was emptied. */
+  lookForMissingFiles(): void {
+    const before = this.#lastMissingFile;
+    try {
+      this.#lastMissingFile =
+        this.problem()?.state === "repairing" || !this.isStateSound ? undefined : this.#parts.folder.missingFile;
+    } catch {
+      // A disk that can't answer is left to the next write or scrub.
+      return;
+    }
+    // Only at the second sight: a snapshot is being replaced now and then, and a deletion takes a while.
+    if (before && before === this.#lastMissingFile) this.onDamage({ file: before, problem: "the file is missing" });
+  }
+
+  /** The core may be waiting for the log, so nothing here may wait for the core. */
+  async #onMissingLog(damage: Damage, rewriteLog: () => Promise<void>): Promise<void> {
+    const { folder, settings, snapshotter, applier, core } = this.#parts;
+    settings.logger.error(
+      { ...damage },
+      "this member's log was deleted; it confirms nothing until it has its files again",
+    );
+    this.#missingLog = { state: "repairing", ...damage };
+    let isRepaired = false;
+    await this.#untilDone(damage, async () => {
+      await folder.reclaim();
+      // Memory holds no whole copy either, so the next start copies from the leader.
+      if (!this.isStateSound || applier.applied < core.base.index) return;
+      const hasSnapshot = await folder.snapshots.scrub(unpaced).then(
+        () => true,
+        () => false,
+      );
+      if (!hasSnapshot && !(await snapshotter.writeFile())) return;
+      await rewriteLog();
+      isRepaired = true;
+    });
+    if (!isRepaired) {
+      const error = corrupt(damage, "Open this member again, with selfRepair and an empty state machine.");
+      if (!this.#stopped.signal.aborted) this.#parts.fail(error);
+      throw error;
+    }
+    await this.countRepair(damage);
+    this.#missingLog = undefined;
+    settings.logger.info({ ...damage }, "this member has its files again");
+  }
+
   onDamage(damage: Damage): void {
-    if (this.#rewrite || !this.isStateSound || this.#stopped.signal.aborted) return;
+    if (this.#rewrite || this.#missingLog || !this.isStateSound || this.#stopped.signal.aborted) return;
     this.#parts.settings.logger.error(
       { ...damage },
       "a file on this member's disk is damaged; writes it anew from memory",
@@ -166,26 +238,33 @@ export class Integrity implements RaftIntegrity {
     void this.#track(this.#rewriteUntilDone(damage));
   }
 
-  /** Never gives up, because the memory may hold the last copy. */
   async #rewriteUntilDone(damage: Damage): Promise<void> {
+    await this.#untilDone(damage, () => this.#rewriteFiles(damage));
+    if (!this.#stopped.signal.aborted) this.#rewrite = undefined;
+  }
+
+  /** Never gives up, because the memory may hold the last copy. */
+  async #untilDone(damage: Damage, repair: () => Promise<void>): Promise<void> {
     const { signal } = this.#stopped;
-    while (!signal.aborted && !this.#isOutvoted) {
+    for (let attempt = 0; !signal.aborted && !this.#isOutvoted; attempt++) {
       try {
-        await this.#rewriteFiles(damage);
+        await repair();
         break;
       } catch (error) {
         if (signal.aborted) return;
+        this.#repairFailure = messageOf(error);
         this.#parts.settings.logger.error({ ...damage, error: String(error) }, "the repair has failed; tries again");
-        await this.#handOver();
-        await pause(RETRY_MS, signal);
+        void this.#handOver();
+        // The first attempts may only have met a deletion that was still under way.
+        await pause(Math.min(FIRST_RETRY_MS * 2 ** attempt, RETRY_MS), signal);
       }
     }
-    this.#rewrite = undefined;
+    this.#repairFailure = undefined;
   }
 
   async #rewriteFiles(damage: Damage): Promise<void> {
     const { folder, applier, snapshotter, calls, core } = this.#parts;
-    await folder.writeIdentity();
+    await folder.reclaim();
     await calls.unlessEnded(applier.waitFor(core.base.index));
     if (applier.applied > 0) await snapshotter.writeNow();
     // A log that is half rewritten may look whole, so a crash from here on must end in a copy from the leader.

@@ -5,7 +5,7 @@ import type { LogEntry } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { LogReader } from "./log-reader.ts";
-import type { SnapshotStore } from "./snapshot-store.ts";
+import type { SnapshotStore, StoredSnapshot } from "./snapshot-store.ts";
 
 /**
  * A snapshot contains the whole state, so writing one for every `snapshotBytes` of log would rewrite a large state
@@ -93,19 +93,28 @@ export class Snapshotter {
     clearTimeout(this.#retryTimer);
   }
 
+  /**
+   * Writes a snapshot, and waits neither for the core nor for the log. Resolves with undefined if the leader's snapshot
+   * is about to replace this state.
+   */
+  async writeFile(): Promise<StoredSnapshot | undefined> {
+    const { index, chunks } = this.#settings.stateMachine.snapshot();
+    const term = this.#core.termAt(index);
+    if (term === undefined) return undefined;
+    return this.#store.write({ index, term, membership: this.#core.membershipAt(index) }, chunks);
+  }
+
   async #write(retainEntries: number): Promise<boolean> {
-    const { stateMachine, logger, metrics } = this.#settings;
+    const { logger, metrics } = this.#settings;
     const startedAt = performance.now();
     this.#bytesSinceSnapshot = 0;
     this.#entriesSinceSnapshot = 0;
     this.#jitter = this.#drawJitter();
     try {
-      const { index, chunks } = stateMachine.snapshot();
-      const term = this.#core.termAt(index);
-      // The leader's snapshot is about to replace this state.
-      if (term === undefined) return false;
-      const meta = { index, term, membership: this.#core.membershipAt(index) };
-      const { sizeBytes } = await this.#store.write(meta, chunks);
+      const written = await this.writeFile();
+      if (!written) return false;
+      const { sizeBytes } = written;
+      const { index } = written.meta;
       await this.#compact(this.#lastDropped(index, retainEntries));
       metrics.snapshotWritten?.(index, sizeBytes, performance.now() - startedAt);
       logger.info({ index, sizeBytes }, "wrote a snapshot");

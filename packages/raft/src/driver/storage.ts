@@ -10,10 +10,10 @@
 import { join } from "node:path";
 import { messageOf } from "@coracle/base";
 import type { Pace } from "@coracle/base/integrity";
-import { type OpenWal, openWal, WalError } from "@coracle/wal";
+import { type OpenWal, openWal, readIntactTail, WalError, type WalOptions } from "@coracle/wal";
 import { sizeOf } from "../core/log.ts";
 import { EMPTY_MEMBERSHIP } from "../core/membership.ts";
-import type { HardState, LogEntry, RestoredState, SnapshotMeta } from "../core/types.ts";
+import type { HardState, LogEntry, Position, RestoredState, SnapshotMeta } from "../core/types.ts";
 import { corrupt, RaftError } from "../errors.ts";
 import { decodeEntries, encodeEntries } from "./codec.ts";
 import { type LogRecord, LogReplay } from "./replay.ts";
@@ -42,8 +42,9 @@ export class Storage {
     segmentBytes: number,
     onFull: (isFull: boolean) => void,
     onTornTail: (file: string, lastRecord: number) => void = () => {},
+    onMissing?: WalOptions["onMissing"],
   ): Promise<Storage> {
-    const options = { dir: join(dir, LOG_FOLDER), segmentBytes, onFull, onTornTail };
+    const options = { dir: join(dir, LOG_FOLDER), segmentBytes, onFull, onTornTail, ...(onMissing && { onMissing }) };
     const wal = await openWal(options).catch((error: unknown) => {
       throw storageFailure(error);
     });
@@ -56,6 +57,10 @@ export class Storage {
 
   get sizeBytes(): number {
     return this.#wal.sizeBytes;
+  }
+
+  get missingFile(): string | undefined {
+    return this.#wal.missingFile;
   }
 
   /** Reads the log after `snapshot`, which is the current state. Rejects with RaftError `corrupt`. */
@@ -139,6 +144,16 @@ export class Storage {
   close(): Promise<void> {
     return this.#wal.close();
   }
+}
+
+/** Where a damaged log ended, if the damage lies before its last entry. Changes nothing. */
+export async function readLogEnd(dir: string): Promise<Position | undefined> {
+  for (const record of (await readIntactTail(join(dir, LOG_FOLDER))).reverse()) {
+    const { entries, base } = decodeRecord(record);
+    const last = entries?.at(-1) ?? base;
+    if (last) return { index: last.index, term: last.term };
+  }
+  return undefined;
 }
 
 function* inRecords(entries: readonly LogEntry[]): Iterable<readonly LogEntry[]> {

@@ -52,6 +52,7 @@ export async function readRecord(dir: string): Promise<LoadedRecord> {
 export async function scrubRecord(dir: string, record: BootstrapState): Promise<Damage | undefined> {
   const found = await inspect(dir);
   if (!("problem" in found)) return undefined;
+  await mkdir(dir, { recursive: true });
   await writeRecord(dir, record);
   return found;
 }

@@ -1,5 +1,5 @@
 /** What this pod knows about its volume, for `monitorIntegrity`. It outlives the member, which a repair may reopen. */
-import type { Damage, IntegrityProblem, MemberDigest, Pace, Repair } from "@coracle/base/integrity";
+import type { Damage, ElectionReport, IntegrityProblem, MemberDigest, Pace, Repair } from "@coracle/base/integrity";
 import type { IntegritySource, Logger } from "@coracle/pod";
 import type { RaftIntegrity } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
@@ -28,14 +28,16 @@ export class VolumeIntegrity implements IntegritySource {
   attach(raft: RaftIntegrity): Promise<void> {
     this.#raft = raft;
     if (raft.problem()?.state === "damaged")
-      this.#logger.warn(`if a majority of the members is damaged, no repair begins. ${NO_COPY_ADVICE}`);
+      this.#logger.warn(
+        "the repair begins only if a majority of the members is intact; if not, coracle verify says what to do",
+      );
     return this.#scrubRecord(raft);
   }
 
   /** Notes damage that keeps the member from opening. */
   giveUp(damage: Damage): void {
-    this.#beyondRepair = { state: "damaged", ...damage };
-    this.#logger.error(`the data is damaged, and there is no member to copy from. ${NO_COPY_ADVICE}`, { ...damage });
+    this.#beyondRepair = { state: "damaged", ...damage, remedy: NO_COPY_REMEDY };
+    this.#logger.error(`the data is damaged, and there is no member to copy from. ${NO_COPY_REMEDY}.`, { ...damage });
   }
 
   async check(pace: Pace): Promise<void> {
@@ -63,9 +65,11 @@ export class VolumeIntegrity implements IntegritySource {
   }
 
   warnings(): readonly string[] {
-    const warnings = this.#raft?.warnings() ?? [];
-    if (this.problem()?.state !== "damaged") return warnings;
-    return [...warnings, `If no majority of the members is intact, nobody can lead. ${NO_COPY_ADVICE}`];
+    return this.#raft?.warnings() ?? [];
+  }
+
+  election(): ElectionReport | undefined {
+    return this.#beyondRepair ? undefined : this.#raft?.election?.();
   }
 
   digests(): readonly MemberDigest[] {
@@ -73,5 +77,5 @@ export class VolumeIntegrity implements IntegritySource {
   }
 }
 
-const NO_COPY_ADVICE =
-  "In that case the files stay as they are: set IGNORE_DAMAGE=true to serve what is readable, or replace the volumes and restore a backup.";
+const NO_COPY_REMEDY =
+  "Its files stay as they are. Set IGNORE_DAMAGE=true to serve what is readable, or restore a backup";

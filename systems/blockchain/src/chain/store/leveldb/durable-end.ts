@@ -13,7 +13,9 @@ import { type FileHandle, open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { codeOf, isNoSpace, messageOf } from "@coracle/base";
 import { syncPath } from "@coracle/base/files";
+import { damageIn } from "@coracle/base/integrity";
 import { BlockchainError } from "../../../errors.ts";
+import { damagedFileError } from "../../errors.ts";
 import { crc32c } from "./crc32c.ts";
 import { logNumbers, logPath } from "./files.ts";
 
@@ -65,6 +67,7 @@ export class DurableEnd {
     const before = sizeOf(logPath(this.#dir, this.#position.log));
     await syncedWrite();
     await this.#advance(before).catch((cause: unknown) => {
+      if (damageIn(cause)) throw cause;
       // Never `disk-full`: the chain would try the write again, which LevelDB has already applied.
       throw new BlockchainError("database", `${this.#dir} could not be synced: ${messageOf(cause)}`, { cause });
     });
@@ -87,11 +90,13 @@ export class DurableEnd {
   }
 
   async syncAllLogs(): Promise<void> {
-    const logs = await logNumbers(this.#dir);
+    const logs = (await logNumbers(this.#dir).catch(ignoreMissing)) ?? [];
+    const log = logs.at(-1);
+    // LevelDB goes on writing to a deleted log, which no later process can read.
+    if (log === undefined) throw damagedFileError(logPath(this.#dir, this.#position.log), "the file is missing");
     // LevelDB deletes a log only when a durable table has its content.
-    for (const log of logs) await syncPath(logPath(this.#dir, log)).catch(ignoreMissing);
+    for (const each of logs) await syncPath(logPath(this.#dir, each)).catch(ignoreMissing);
     await syncPath(this.#dir);
-    const log = logs.at(-1) ?? this.#position.log;
     this.#record({ log, offset: sizeOf(logPath(this.#dir, log)) });
     await this.#file.datasync();
   }
