@@ -14,7 +14,7 @@ import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./deta
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
 import { titleOf } from "./installations/labels.ts";
-import { type DataStatus, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
+import { type DataStatus, dataAdvice, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
 import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 import { openAddress } from "./listeners.ts";
 import { metricWarningsOf } from "./metrics.ts";
@@ -76,6 +76,8 @@ export interface Summary {
   readonly shards?: ShardsReport;
   /** What the members' scrubbers have found. */
   readonly data?: readonly DataStatus[];
+  /** Lines that say what to do if too few members are intact to repair the others. */
+  readonly dataAdvice?: readonly string[];
   readonly backups?: BackupStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
@@ -88,13 +90,15 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const roles = await rolesOf(deployment, found, clusterRef);
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
+  const dataPods = dataPodsOf(deployment.system.integrity, found);
   const [shards, data, backups, spreadWarnings, metricWarnings] = await Promise.all([
     shardsOf(deployment, found),
-    dataStatusOf(deployment.kube, dataPodsOf(deployment.system.integrity, found)),
+    dataStatusOf(deployment.kube, dataPods),
     backupStatusOf(deployment),
     spreadWarningsOf(deployment, found, clusterRef),
     rule && "metricsPort" in rule ? metricWarningsOf(rule, found, deployment.kube) : [],
   ]);
+  const advice = dataAdvice(data, dataPods, clusterRef);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
     reason: whyNotReady(pod, dataReason(data, pod)),
@@ -129,6 +133,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(bridge && { bridge }),
     ...(shards && { shards }),
     ...(data.length > 0 && { data }),
+    ...(advice.length > 0 && { dataAdvice: advice }),
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
@@ -291,7 +296,7 @@ export function summaryText(summary: Summary): string {
   const connect = connectLines(summary.addresses);
   const facts = [
     ...(summary.releases?.length ? [releaseLine(summary.releases)] : []),
-    ...(summary.data ? dataLines(summary.data) : []),
+    ...(summary.data ? dataLines(summary.data, summary.dataAdvice) : []),
     ...(summary.backups ? backupLines(summary.backups) : []),
   ];
   return [

@@ -1,13 +1,13 @@
 /** `coracle verify`: has all members check their files now, and compares their contents. */
-import type { Verification } from "@coracle/drill";
 import { connect } from "../connect.ts";
 import { CliError, NO_VERDICT, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { table } from "../format-table.ts";
 import { targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
+import { lostMajorityLines } from "../integrity/lost-majority.ts";
 import { remedyText } from "../integrity/status.ts";
-import { verifyDeployment } from "../integrity/verify.ts";
+import { type DeploymentVerification, verifyDeployment } from "../integrity/verify.ts";
 import { timeoutOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
@@ -30,7 +30,7 @@ export async function verify(call: CommandContext, [name = ""]: readonly string[
   process.exitCode = EXIT_CODES[result.verdict];
 }
 
-async function verifySystem(call: CommandContext, system: System, timeoutMs: number): Promise<Verification> {
+async function verifySystem(call: CommandContext, system: System, timeoutMs: number): Promise<DeploymentVerification> {
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
   return await runStep(`Checking and comparing the members of ${titleOf(deployment.system)}`, (report) => {
@@ -45,7 +45,7 @@ async function verifySystem(call: CommandContext, system: System, timeoutMs: num
 }
 
 /** `target` is the system as commands name it, with its context. */
-export function verificationText(result: Verification, target: string): string {
+export function verificationText(result: DeploymentVerification, target: string): string {
   const { members } = result;
   if (members.length === 0) return `No pod holds data. Bring the system up: coracle up ${target}`;
   const hasGroups = new Set(members.map(({ group }) => group).filter(Boolean)).size > 1;
@@ -59,15 +59,17 @@ export function verificationText(result: Verification, target: string): string {
   return `${table(rows)}\n\n${conclusion(result, target)}`;
 }
 
-function conclusion({ verdict, members }: Verification, target: string): string {
+function conclusion({ verdict, members, lostMajority, salvage }: DeploymentVerification, target: string): string {
   const named = (...states: string[]) =>
     members.flatMap(({ name, state }) => (states.includes(state) ? name : [])).join(", ");
   if (verdict === "intact") return "No member is damaged, and none differs.";
   if (verdict === "inconclusive")
     return `No verdict: ${named("unchecked")} could not be checked. See: coracle status ${target}`;
+  const found = `Damaged or different: ${named("damaged", "differs")}.`;
+  if (lostMajority) return [found, ...lostMajorityLines(lostMajority, salvage)].join("\n");
   const selfRepair = `A member repairs itself if another is known to be intact; until then its files stay. Follow it: coracle status ${target} --watch`;
   const advice = members
     .filter(({ state }) => state === "damaged" || state === "differs")
     .map(({ name, remedy }) => (remedy ? remedyText(name, remedy) : selfRepair));
-  return [`Damaged or different: ${named("damaged", "differs")}.`, ...new Set(advice)].join("\n");
+  return [found, ...new Set(advice)].join("\n");
 }

@@ -1,19 +1,21 @@
 /** What `coracle status` says about the members' stored data: the results of their background checks. */
-import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
+import { findLostMajority, INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { DataPod } from "../data-pods.ts";
+import type { ClusterRef } from "../hints.ts";
 import { getFromPod } from "../metrics.ts";
+import { lostMajorityLines, salvageCommands } from "./lost-majority.ts";
 
 /** Only `member` is set if the pod did not answer. */
 export type DataStatus = Pick<IntegrityReport, "member"> &
-  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings">>;
+  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings" | "election">>;
 
 export const dataStatusOf = (kube: KubeClient, pods: readonly DataPod[]): Promise<DataStatus[]> =>
   Promise.all(
     pods.map(async ({ pod, port }) => {
       const answer = await getFromPod(kube, pod, port, INTEGRITY_PATH).catch(() => undefined);
-      const { problem, intactAgoMs, repairs, lastRepair, warnings } = (answer ?? {}) as IntegrityReport;
-      return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair, warnings };
+      const { problem, intactAgoMs, repairs, lastRepair, warnings, election } = (answer ?? {}) as IntegrityReport;
+      return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair, warnings, election };
     }),
   );
 
@@ -27,7 +29,13 @@ export function dataReason(members: readonly DataStatus[], pod: DataPod["pod"]):
 
 export const remedyText = (member: string, remedy: string): string => `${member} can't repair itself. ${remedy}.`;
 
-export function dataLines(members: readonly DataStatus[]): string[] {
+/** What to do if the damaged members wait for a leader that the intact ones can't elect. */
+export function dataAdvice(members: readonly DataStatus[], pods: readonly DataPod[], clusterRef: ClusterRef): string[] {
+  const lost = findLostMajority(members);
+  return lost ? lostMajorityLines(lost, salvageCommands(pods, clusterRef)) : [];
+}
+
+export function dataLines(members: readonly DataStatus[], advice: readonly string[] = []): string[] {
   const details = members.flatMap(({ member, problem, lastRepair }) => {
     if (problem) return `  ${member} ${STATES[problem.state]}: ${problem.file}: ${problem.problem}`;
     return lastRepair
@@ -38,7 +46,7 @@ export function dataLines(members: readonly DataStatus[]): string[] {
   const remedies = members.flatMap(({ member, problem }) =>
     problem?.remedy ? `  ${remedyText(member, problem.remedy)}` : [],
   );
-  return [`Data: ${headline(members)}`, ...details, ...remedies, ...notes];
+  return [`Data: ${headline(members)}`, ...details, ...remedies, ...notes, ...advice.map((line) => `  ${line}`)];
 }
 
 function headline(members: readonly DataStatus[]): string {

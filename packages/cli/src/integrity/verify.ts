@@ -11,21 +11,29 @@ import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
 import { forwardPorts } from "../pod-streams.ts";
+import { type SalvageCommands, salvageCommands } from "./lost-majority.ts";
 
 const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_LENGTH = 4 << 20;
+
+export interface DeploymentVerification extends Verification {
+  /** Only with `lostMajority`. */
+  readonly salvage?: SalvageCommands;
+}
 
 /** Checks and compares the pods that the system has now. */
 export async function verifyDeployment(
   deployment: SystemDeployment,
   clusterRef: ClusterRef,
   options: VerifyOptions,
-): Promise<Verification> {
+): Promise<DeploymentVerification> {
   const config = await officialConfig(clusterRef);
   const pods = dataPodsOf(deployment.system.integrity, await podsOf(deployment));
   const targets = await Promise.all(pods.map((pod) => openTarget(config, pod)));
   try {
-    return await verifyMembers(targets, options);
+    const result = await verifyMembers(targets, options);
+    const salvage = result.lostMajority && salvageCommands(pods, clusterRef);
+    return { ...result, ...(salvage && { salvage }) };
   } finally {
     for (const target of targets) target.close();
   }

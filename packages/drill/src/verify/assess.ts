@@ -1,5 +1,12 @@
 /** Decides from members' reports whether their data is intact and equal. Pure. */
-import { type Damage, type IntegrityReport, judgeDigests, type MemberDigest } from "@coracle/base/integrity";
+import {
+  type Damage,
+  findLostMajority,
+  type IntegrityReport,
+  judgeDigests,
+  type LostMajority,
+  type MemberDigest,
+} from "@coracle/base/integrity";
 
 /** What is known of one member since its check was requested. */
 export interface Observation {
@@ -27,6 +34,8 @@ export interface Verification {
   /** `inconclusive`: nothing was found, but not every member could be checked and compared. */
   readonly verdict: "intact" | "damaged" | "inconclusive";
   readonly members: readonly MemberResult[];
+  /** Set if the damaged members wait for a leader that the intact ones can't elect. */
+  readonly lostMajority?: LostMajority;
 }
 
 export const findingOf = (damage: Damage | undefined): Observation["finding"] =>
@@ -49,7 +58,11 @@ export function assess(observations: readonly Observation[]): Verification {
     return { name, group: report?.group ?? "", ...result, repairs: report?.repairs };
   });
   const states = new Set(members.map(({ state }) => state));
-  if (states.has("damaged") || states.has("differs")) return { verdict: "damaged", members };
+  const lostMajority = findLostMajority(
+    observations.map(({ name, report }) => ({ member: name, election: report?.election })),
+  );
+  if (states.has("damaged") || states.has("differs"))
+    return { verdict: "damaged", members, ...(lostMajority && { lostMajority }) };
   return { verdict: states.has("unchecked") || members.length === 0 ? "inconclusive" : "intact", members };
 }
 
@@ -70,6 +83,9 @@ function resultOf(
     return { state: "differs", detail: `differs from the majority ${at}` };
   if (report?.problem) return { state: "differs", detail: report.problem.problem };
   if (checked.length === 1) return { state: "intact", detail: "no other member to compare with" };
+  // Members compare under a leader.
+  if (report?.election?.hasLeader === false && group.some(({ finding }) => finding))
+    return { state: "intact", detail: "its files are intact; without a leader, nothing is compared" };
   const own = digests.find(({ member }) => member === name);
   return own
     ? { state: "intact", detail: `digest ${own.digest.slice(0, 12)} ${at}` }
