@@ -5,7 +5,7 @@ import type { LogEntry } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { LogReader } from "./log-reader.ts";
-import type { SnapshotStore, StoredSnapshot } from "./snapshot-store.ts";
+import type { SnapshotStore } from "./snapshot-store.ts";
 
 /**
  * A snapshot contains the whole state, so writing one for every `snapshotBytes` of log would rewrite a large state
@@ -97,11 +97,12 @@ export class Snapshotter {
    * Writes a snapshot, and waits neither for the core nor for the log. Resolves with undefined if the leader's snapshot
    * is about to replace this state.
    */
-  async writeFile(): Promise<StoredSnapshot | undefined> {
+  async writeFile(): Promise<{ readonly index: number; readonly sizeBytes: number } | undefined> {
     const { index, chunks } = this.#settings.stateMachine.snapshot();
     const term = this.#core.termAt(index);
     if (term === undefined) return undefined;
-    return this.#store.write({ index, term, membership: this.#core.membershipAt(index) }, chunks);
+    const { sizeBytes } = await this.#store.write({ index, term, membership: this.#core.membershipAt(index) }, chunks);
+    return { index, sizeBytes };
   }
 
   async #write(retainEntries: number): Promise<boolean> {
@@ -113,8 +114,7 @@ export class Snapshotter {
     try {
       const written = await this.writeFile();
       if (!written) return false;
-      const { sizeBytes } = written;
-      const { index } = written.meta;
+      const { index, sizeBytes } = written;
       await this.#compact(this.#lastDropped(index, retainEntries));
       metrics.snapshotWritten?.(index, sizeBytes, performance.now() - startedAt);
       logger.info({ index, sizeBytes }, "wrote a snapshot");
