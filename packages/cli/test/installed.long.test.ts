@@ -108,7 +108,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
   it.each([
     ["wal", /^$/],
     ["wire", "hello bob\n"],
-    ["sim", /^\[.*\]\nfalse\n$/],
+    ["sim", /^\[ 'three', 'one', 'two' \]\nfalse\n$/],
     ["cluster", /^$/],
   ])(
     "runs the example of %s",

@@ -75,7 +75,7 @@ describe.runIf(required)("the guide's commands", () => {
     { line: "kubectl get pods -n blockchain -o wide", shows: [/miner-0 .* 127\.\S+ +node-1/] },
     {
       line: "kubectl get svc -n blockchain",
-      shows: [/miner-headless +ClusterIP +None/, /webserver-service +LoadBalancer .*8080:\d+\/TCP,2101:/, /^redis /m],
+      shows: [/miner-headless +ClusterIP +None/, /webserver-service +LoadBalancer .* 8080:\d+\/TCP,2101:/, /^redis /m],
     },
     {
       line: "kubectl get endpoints -n blockchain",
@@ -83,7 +83,7 @@ describe.runIf(required)("the guide's commands", () => {
     },
     {
       line: "kubectl get pvc -n blockchain",
-      shows: [/miner-data-miner-0 +Bound .*50Gi/, /webserver-wallets-webserver-1 +Bound .*1Gi/],
+      shows: [/miner-data-miner-0 +Bound .* 50Gi/, /webserver-wallets-webserver-1 +Bound .* 1Gi/],
     },
     { line: "kubectl get pvc -n blockchain | grep webserver", shows: [/webserver-data-webserver-0 /, /webserver-1 /] },
     { line: "kubectl get nodes", shows: [/node-1 +Ready/] },

@@ -25,6 +25,7 @@ it.runIf(program("kubectl") && hasS3Server)(
     };
 
     const work = async (pod) => BigInt(`0x${JSON.parse(await rpc(pod, "getblockchaininfo")).chainwork}`);
+    // Before this runs, an autoscaler may add a miner with a wallet. So the page lets the number of wallets vary.
     const shrink = () =>
       coracle.ok(
         "kubectl -n blockchain delete hpa --all && kubectl -n blockchain scale statefulset webserver --replicas=1",

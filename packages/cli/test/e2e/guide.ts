@@ -1,16 +1,14 @@
 /** Runs a guide's commands word for word in a shell. Each is a row of a table. */
 import { expect, it } from "vitest";
 import type { Installation } from "./installation.ts";
+import { withWholeNumbers } from "./transcript.ts";
 
 export interface Row {
   readonly line: string;
-  /** The output must match every pattern. */
+  /** The output must match every pattern. A match that begins or ends inside a number does not count. */
   readonly shows: readonly RegExp[];
-  /**
-   * Expected exit code. Null is for commands that run until they are ended, and "any" accepts every exit code. Default:
-   * 0.
-   */
-  readonly code?: number | null | "any";
+  /** Expected exit code. Null is for commands that run until they are ended. Default: 0. */
+  readonly code?: number | null;
   readonly input?: string;
   readonly env?: Readonly<Record<string, string>>;
   /** Default: 120,000. */
@@ -26,11 +24,12 @@ export interface Guide {
 /** `coracle` is called when a row runs, because suites only install it before their first test. */
 export function guide(coracle: () => Installation, cwd: () => string): Guide {
   async function check({ line, shows, code = 0, timeoutMs = 120_000, ...how }: Row): Promise<void> {
-    const showsAll = (output: string): boolean => shows.every((pattern) => pattern.test(output));
+    const patterns = shows.map(withWholeNumbers);
+    const showsAll = (output: string): boolean => patterns.every((pattern) => pattern.test(output));
     const ends = code === null && { endsAt: showsAll };
     const outcome = await coracle().sh(line, { cwd: cwd(), timeoutMs, ...how, ...ends });
-    for (const pattern of shows) expect(outcome.output, line).toMatch(pattern);
-    if (code !== "any") expect(outcome.code, `${line}\n${outcome.output}`).toBe(code);
+    for (const pattern of patterns) expect(outcome.output, line).toMatch(pattern);
+    expect(outcome.code, `${line}\n${outcome.output}`).toBe(code);
   }
   return {
     check,

@@ -92,7 +92,8 @@ describe.runIf(kubectl)("the guide's commands", () => {
     {
       line: "kubectl run -it --rm debug --image=busybox --restart=Never -n kvstore -- \\\n  telnet kvstore-master 5555",
       shows: [/\+PONG/, /pod "debug" deleted/],
-      code: "any",
+      // telnet ends with 1 when the server closes the connection.
+      code: 1,
       input: "PING\r\nQUIT\r\n",
     },
   ]);

@@ -20,10 +20,7 @@ const run = (section: string, options: PageOptions = {}) =>
     section,
     replace: {
       "s3://acme-backups/prod": pathToFileURL(join(coracle.home, "bucket")).href,
-      "--to-time 2027-01-05T11:59:58.411Z": () => `--to-time ${beforeFlush || 0}`,
-    },
-    after: (_, output) => {
-      beforeFlush ||= /FLUSHALL.*--to-time (\S+)/.exec(output)?.[1] ?? "";
+      "--to-time 2027-01-05T11:59:58.411Z": () => `--to-time ${beforeFlush}`,
     },
     ...options,
   });
@@ -56,7 +53,8 @@ describe.runIf(program("kubectl") && program("redis-cli") && program("openssl"))
     const [{ host, port }] = (await status()).addresses;
     await coracle.ok("kvstore put order paid");
     await coracle.ok(`redis-cli -e -h ${host} -p ${port} flushall`);
-    await eventually(() => coracle.ok("coracle backups kvstore | grep FLUSHALL"));
+    const event = await eventually(() => coracle.ok("coracle backups kvstore | grep FLUSHALL"));
+    [, beforeFlush] = /--to-time (\S+)/.exec(event);
     await run("Undo a FLUSHALL");
   });
 

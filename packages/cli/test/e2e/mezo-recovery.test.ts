@@ -85,7 +85,6 @@ it.runIf(program("kubectl") && hasS3Server)(
       async after(command, output) {
         if (command.endsWith("--yes")) expect(output).toContain("evm.kept-");
         if (!command.endsWith("# fails")) return;
-        expect(output).toContain("short of 0.5 BTC");
         await expect(withdraw()).rejects.toThrow("withdrawals are paused");
         expect((await coracle.sh("coracle cover mezo")).stdout).toContain(`${TEST_BRIDGE.toLowerCase()} ${HALF} `);
         const toContract = [btc.address, HALF, 0n, Buffer.from(TEST_BRIDGE.slice(2), "hex")] as const;

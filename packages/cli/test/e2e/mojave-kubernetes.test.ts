@@ -43,7 +43,7 @@ describe.runIf(kubectl)("the guide's commands", () => {
     { line: "kubectl get sts mojave-sequencer-deployment -n 1sixtech", shows: [/mojave-sequencer-deployment +2\/2/] },
     { line: "kubectl get pods -n 1sixtech", shows: [/deployment-0 +1\/1 +Running/, /deployment-1 +1\/1 +Running/] },
     { line: "kubectl get svc mojave-sequencer -n 1sixtech", shows: [/18545\/TCP,30305\/TCP,30305\/UDP/] },
-    { line: "kubectl get pvc -n 1sixtech", shows: [/sequencer-datadir-mojave-sequencer-deployment-0 +Bound.*20Gi/] },
+    { line: "kubectl get pvc -n 1sixtech", shows: [/sequencer-datadir-mojave-sequencer-deployment-0 +Bound .* 20Gi/] },
     { line: "kubectl get lease sequencer-leader -n 1sixtech -o yaml", shows: [/holderIdentity: mojave-sequencer-dep/] },
   ]);
 
@@ -79,9 +79,13 @@ describe.runIf(kubectl)("the guide's commands", () => {
   });
 
   rows("clean-up", [
-    // The script does not apply deploy.node.yaml, so kubectl may not find its objects.
-    { line: "kubectl delete -f k8s/", shows: [/namespace "1sixtech" deleted/], code: "any" },
-    { line: "kubectl delete pvc -l app=mojave-sequencer -n 1sixtech", shows: [], code: "any" },
+    // The script does not apply deploy.node.yaml, so kubectl does not find its objects.
+    {
+      line: "kubectl delete -f k8s/",
+      shows: [/namespace "1sixtech" deleted/, /"mojave-node-deployment" not found/],
+      code: 1,
+    },
+    { line: "kubectl delete pvc -l app=mojave-sequencer -n 1sixtech", shows: [/No resources found/] },
     { line: "kubectl get namespace 1sixtech", shows: [/namespaces "1sixtech" not found/], code: 1 },
   ]);
 });

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { root } from "@coracle/testing";
 import { expect } from "vitest";
 import type { Installation } from "./installation.ts";
+import { mismatchOf, stepsOf } from "./transcript.ts";
 
 export interface PageOptions {
   /** Runs only what is below this heading, with its subsections. */
@@ -18,7 +19,7 @@ export interface PageOptions {
   after?(command: string, output: string): unknown;
 }
 
-/** A command must succeed, unless it ends with `# fails`. Its variables carry on to the next, as in one shell. */
+/** A command's variables carry on to the next, as in one shell. transcript.ts has the rules of the comparison. */
 export async function runPage(
   { home, sh }: Pick<Installation, "home" | "sh">,
   page: string,
@@ -34,14 +35,12 @@ export async function runPage(
     );
   const variables = join(home, "page-variables");
   await writeFile(variables, "");
-  for (const { command, shown } of steps) {
+  for (const { command, shown, varies } of steps) {
     await before?.(command);
     const script = `. '${variables}'; set -a; trap "export -p > '${variables}'" EXIT\n${fill(command)}`;
     const { code, output } = await sh(script, { cwd, env });
-    const transcript = `$ ${fill(command)}\n${output}`;
-    if (command.endsWith("# fails")) expect(code, transcript).toBeGreaterThan(0);
-    else expect(code, transcript).toBe(0);
-    expect(firstMissing(shown.map(fill), output), `${transcript}\nlacks a line of the page`).toBeUndefined();
+    const mismatch = mismatchOf({ command, shown: shown.map(fill), varies }, { code, output });
+    expect(mismatch, `${page}\n$ ${fill(command)}\n${output}\n${mismatch}`).toBeUndefined();
     await after?.(command, output);
   }
 }
@@ -53,31 +52,4 @@ function sectionOf(text: string, title: string): string {
   if (!start) return "";
   const end = headings.find((each) => each.index > start.index && each[1]!.length <= start[1]!.length);
   return text.slice(start.index, end?.index);
-}
-
-function stepsOf(text: string): { command: string; shown: string[] }[] {
-  return [...text.matchAll(/^ *```console\n([\s\S]*?)^ *```/gm)]
-    .flatMap(([, block = ""]) => block.split(/^ *\$ /m).slice(1))
-    .map((step) => {
-      const [command = "", ...shown] = step.split(/(?<!\\)\n/);
-      return { command, shown: shown.filter((line) => !["", "..."].includes(line.trim())) };
-    });
-}
-
-/** The lines must come in their order, and others may lie between them. */
-function firstMissing(shown: readonly string[], output: string): string | undefined {
-  const lines = output.split("\n");
-  let last = -1;
-  return shown.find((line) => {
-    const pattern = patternOf(line);
-    last = lines.findIndex((each, index) => index > last && pattern.test(each.trim()));
-    return last === -1;
-  });
-}
-
-/** Words with digits, such as times and ids, differ from run to run. `...` stands for any text. */
-function patternOf(line: string): RegExp {
-  const word = (text: string): string => (/\d/.test(text) ? "\\S+" : text.replace(/[^\w]/g, "\\$&"));
-  const parts = line.split("...").map((part) => part.trim().split(/\s+/).map(word).join("\\s+"));
-  return new RegExp(`^${parts.join(".*")}$`);
 }
