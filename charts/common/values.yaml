@@ -67,6 +67,9 @@ backup:
   retention: ""
   # age public keys to encrypt for.
   recipients: []
+  # When a CronJob makes a trial restore (UTC). For encrypted backups, name a Secret whose `key` is the private key.
+  trialSchedule: ""
+  trialKeySecret: ""
   resources:
     requests:
       cpu: 50m

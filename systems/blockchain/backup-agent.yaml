@@ -82,6 +82,11 @@ spec:
             - configMapRef: { name: blockchain-backup-agent }
             - secretRef: { name: blockchain-backup-agent, optional: true }
           env:
+            # Where the store runs, which tells a copy of it from the original.
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            - name: CLUSTER_CA
+              valueFrom:
+                configMapKeyRef: { name: kube-root-ca.crt, key: ca.crt, optional: true }
             - { name: BACKUP_SCRATCH, value: /scratch }
             - { name: TMPDIR, value: /scratch }
           livenessProbe:

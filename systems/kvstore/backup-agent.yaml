@@ -66,6 +66,17 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            # Where the store runs, which tells a copy of it from the original.
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: CLUSTER_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
             - name: BACKUP_SCRATCH
               value: /scratch
             - name: KVSTORE_HOST

@@ -109,6 +109,11 @@ spec:
             - configMapRef: { name: mezo-backup-agent }
             - secretRef: { name: mezo-backup-agent, optional: true }
           env:
+            # Where the store runs, which tells a copy of it from the original.
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            - name: CLUSTER_CA
+              valueFrom:
+                configMapKeyRef: { name: kube-root-ca.crt, key: ca.crt, optional: true }
             - { name: BACKUP_SCRATCH, value: /scratch }
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }

@@ -85,6 +85,13 @@ spec:
                 name: whitewater-backup-agent
                 optional: true
           env:
+            # Where the store runs, which tells a copy of it from the original.
+            - name: CLUSTER_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
             - name: BACKUP_SCRATCH
               value: /scratch
             - name: NAMESPACE

@@ -11,9 +11,11 @@ ones are lists as YAML text. Without `rules` for its Role, it gets no token for 
 {{- end }}
 {{- $agent := print $root.System "-backup-agent" }}
 {{- $name := include "common.name" (list $root $agent) }}
+{{- $trial := print $root.System "-backup-trial" }}
+{{- $trialName := include "common.name" (list $root $trial) }}
 {{- $metadata := dict "root" $root "name" $agent "app" $agent }}
 {{- $settings := dict "BACKUP_URL" $backup.url }}
-{{- range $key, $value := dict "BACKUP_SCHEDULE" $backup.schedule "BACKUP_RETENTION" $backup.retention "BACKUP_RECIPIENTS" (join "," $backup.recipients) }}
+{{- range $key, $value := dict "BACKUP_SCHEDULE" $backup.schedule "BACKUP_TRIAL_SCHEDULE" $backup.trialSchedule "BACKUP_RETENTION" $backup.retention "BACKUP_RECIPIENTS" (join "," $backup.recipients) }}
   {{- with $value }}{{ $_ := set $settings $key . }}{{ end }}
 {{- end }}
 {{- /* `coracle down` spares the claim that this annotation names. */}}
@@ -56,8 +58,13 @@ metadata:
   {{- include "common.metadata" $metadata | nindent 2 }}
 spec:
   podSelector:
+    {{- if $backup.trialSchedule }}
+    matchExpressions:
+      - { key: app, operator: In, values: [{{ $name }}, {{ $trialName }}] }
+    {{- else }}
     matchLabels:
       app: {{ $name }}
+    {{- end }}
   policyTypes: [Ingress, Egress]
   ingress:
     - ports:
@@ -91,15 +98,7 @@ spec:
           args: [backups, agent]
           ports:
             - { name: health, containerPort: 8080 }
-          envFrom:
-            - configMapRef:
-                name: {{ $name }}
-            - secretRef:
-                name: {{ $backup.existingSecret | default $name | quote }}
-                optional: {{ empty $backup.existingSecret }}
-          env:
-            {{- include "common.env" $root | nindent 12 }}
-            - { name: BACKUP_SCRATCH, value: /scratch }
+          {{- include "common.backupEnv" (list $root $name) | nindent 10 }}
             {{- .env | default "" | nindent 12 }}
             {{- include "common.variables" $backup.extraEnvVars | nindent 12 }}
           livenessProbe:
@@ -129,7 +128,84 @@ spec:
             claimName: {{ quote . }}
         {{- end }}
         {{- include "common.list" $backup.extraVolumes | nindent 8 }}
+{{- if $backup.trialSchedule }}
+{{- if gt (len $name) 52 }}
+  {{- fail (printf "backup.trialSchedule: %s is too long for a CronJob. Choose a shorter fullnameOverride." $name) }}
 {{- end }}
+{{- if and $backup.recipients (not $backup.trialKeySecret) }}
+  {{- fail "backup.trialSchedule needs the private key of encrypted backups. Name its Secret in backup.trialKeySecret." }}
+{{- end }}
+---
+# The trial restore has a pod of its own, so that the agent never has the private key.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  {{- include "common.metadata" $metadata | nindent 2 }}
+spec:
+  schedule: {{ quote $backup.trialSchedule }}
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 1
+      activeDeadlineSeconds: 86400
+      template:
+        metadata:
+          {{- include "common.podMetadata" (dict "root" $root "app" $trial) | nindent 10 }}
+        spec:
+          serviceAccountName: {{ $name }}
+          automountServiceAccountToken: false
+          restartPolicy: Never
+          {{- include "common.podSpec" (dict "root" $root) | nindent 10 }}
+          {{- if $backup.existingClaim }}
+          # The PVC may be ReadWriteOnce.
+          affinity:
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: {{ $name }} } } }
+          {{- end }}
+          containers:
+            - name: trial
+              {{- include "common.container" . | nindent 14 }}
+              args: [backups, verify]
+              {{- include "common.backupEnv" (list $root $name) | nindent 14 }}
+                - { name: TMPDIR, value: /scratch }
+                {{- with $backup.trialKeySecret }}
+                - { name: BACKUP_KEY, valueFrom: { secretKeyRef: { name: {{ quote . }}, key: key } } }
+                {{- end }}
+                {{- include "common.variables" $backup.extraEnvVars | nindent 16 }}
+              resources:
+                {{- toYaml $backup.resources | nindent 16 }}
+              volumeMounts:
+                - { name: scratch, mountPath: /scratch }
+                {{- if $backup.existingClaim }}
+                - { name: destination, mountPath: {{ quote (urlParse $backup.url).path }} }
+                {{- end }}
+                {{- include "common.list" $backup.extraVolumeMounts | nindent 16 }}
+          volumes:
+            - { name: scratch, emptyDir: {} }
+            {{- with $backup.existingClaim }}
+            - { name: destination, persistentVolumeClaim: { claimName: {{ quote . }} } }
+            {{- end }}
+            {{- include "common.list" $backup.extraVolumes | nindent 12 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* (list $ AGENT): `envFrom`, and the start of `env`. The namespace and the CA tell a copy of the store from the original. */}}
+{{- define "common.backupEnv" -}}
+{{- $backup := (first .).Values.backup -}}
+envFrom:
+  - configMapRef:
+      name: {{ last . }}
+  - secretRef:
+      name: {{ $backup.existingSecret | default (last .) | quote }}
+      optional: {{ empty $backup.existingSecret }}
+env:
+  {{- include "common.env" (first .) | nindent 2 }}
+  - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+  - { name: CLUSTER_CA, valueFrom: { configMapKeyRef: { name: kube-root-ca.crt, key: ca.crt, optional: true } } }
+  - { name: BACKUP_SCRATCH, value: /scratch }
 {{- end }}
 
 {{/* By default, a pod stays on a dead node for five minutes. Nothing would be archived meanwhile. */}}

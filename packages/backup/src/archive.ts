@@ -1,5 +1,6 @@
 /** Scheduled backups to a folder or an S3 bucket, and point-in-time recovery. */
 
+export type { Findings } from "./agent/findings.ts";
 export { type BackupNowOptions, type BackupNowResult, backupNow } from "./agent/now.ts";
 export { type AgentOptions, type BackupAgent, startAgent } from "./agent/start.ts";
 export type { AgentError, AgentOperation, AgentStatus, ShardStatus } from "./agent/status.ts";
@@ -14,11 +15,12 @@ export type { Chunks, Destination, StoredObject } from "./destination/types.ts";
 export { isDestinationUrl, parseDestination } from "./destination/url.ts";
 export { generateKeyFile, parseIdentities, parseRecipients } from "./encryption.ts";
 export { type FolderBackups, folderBackupSystem } from "./folder-system.ts";
+export { fingerprintOf, type Location } from "./location.ts";
 export { countBytes } from "./progress.ts";
 export { type ArchiveOptions, type FetchResult, fetchBackup } from "./recovery/fetch.ts";
 export { type RestoreBackupOptions, type RestoreResult, restoreBackup } from "./recovery/restore.ts";
 export { unpackBackup } from "./recovery/stream.ts";
-export { type VerifyCheck, type VerifyResult, verifyBackups } from "./recovery/verify.ts";
+export { type VerifyCheck, type VerifyOptions, type VerifyResult, verifyBackups } from "./recovery/verify.ts";
 export { checkEncryption, checkSchedule, parseRetention, parseTime } from "./settings.ts";
 export type {
   BackupSource,

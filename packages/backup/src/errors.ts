@@ -36,3 +36,18 @@ export const isBackupError = (error: unknown, code?: BackupErrorCode): error is 
   error instanceof Error &&
   error.name === "BackupError" &&
   (code === undefined || (error as BackupError).code === code);
+
+/**
+ * A `log-gap` that is not for lack of old entries: the members have less than the archive, or another history. Their
+ * backups then go to a store of their own, so that they never displace the archived ones.
+ */
+export class DivergedError extends BackupError {
+  readonly isDiverged = true;
+
+  constructor(message: string, options?: ErrorOptions) {
+    super("log-gap", message, options);
+  }
+}
+
+export const isDiverged = (error: unknown): error is DivergedError =>
+  isBackupError(error, "log-gap") && "isDiverged" in error;

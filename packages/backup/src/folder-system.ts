@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createReadStream } from "node:fs";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { defined } from "@coracle/base";
 import { createClient, INSTALLATION_VARIABLE, loadConnection } from "@coracle/kube";
 import { BackupError } from "./errors.ts";
 import type { BackupContext, SaveOptions } from "./module.ts";
@@ -16,13 +17,16 @@ export interface FolderBackups extends Pick<BackupSystem, "name" | "hasPrivateKe
   identify(context: BackupContext): Promise<string>;
   /**
    * Makes the checks of a restore. A new backup comes with the store's `previous` one: if `identify` can't tell that the
-   * data was lost and has begun anew, this must reject. `epoch` is recorded in the backup's position. Default: 0.
+   * data was lost and has begun anew, this must reject with a `DivergedError`. The agent notices a lower height by itself.
+   * `epoch` is recorded in the backup's position. Default: 0.
    */
   check(
     folder: string,
     log: (line: string) => void,
     previous?: BaseFacts,
-  ): Promise<{ readonly epoch?: number; readonly height: number; readonly digest: string; readonly summary: string }>;
+  ): Promise<
+    { readonly epoch?: number; readonly height: number } & Pick<BaseFacts, "digest" | "summary" | "holds" | "anchor">
+  >;
 }
 
 const IDENTIFY_EVERY_MS = 60_000;
@@ -74,9 +78,9 @@ async function connect(backups: FolderBackups, recovery: RecoveryContext): Promi
         const timeMs = Date.now();
         await identify(signal);
         if (store !== described) throw new BackupError("unavailable", `${backups.name} has another chain by now.`);
-        const { epoch = 0, height, digest, summary } = await backups.check(folder, log, previous);
+        const { epoch = 0, height, digest, summary, holds, anchor } = await backups.check(folder, log, previous);
         for (const name of (await readdir(folder)).sort()) await write(name, contentOf(join(folder, name)));
-        return { position: { epoch, index: height }, timeMs, digest, summary };
+        return { position: { epoch, index: height }, timeMs, digest, summary, ...defined({ holds, anchor }) };
       }),
     [Symbol.asyncDispose]: async () => kube.close(),
   };

@@ -3,7 +3,7 @@
  * `@coracle/backup/archive` has scheduled backups to a folder or an S3 bucket, and point-in-time recovery.
  */
 
-export { BackupError, type BackupErrorCode, isBackupError } from "./errors.ts";
+export { BackupError, type BackupErrorCode, DivergedError, isBackupError, isDiverged } from "./errors.ts";
 export type {
   BackupContext,
   BackupModule,

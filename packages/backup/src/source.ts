@@ -43,6 +43,10 @@ export interface BaseFacts {
   /** Such as "1,204 keys" or "block 310". */
   readonly summary: string;
   readonly isEmpty?: boolean;
+  /** A `fingerprintOf` each private key or wallet in it. Retention keeps the last backup that has each. */
+  readonly holds?: readonly string[];
+  /** For a chain whose newest blocks a reorg may replace: an older block, which every later backup must have. */
+  readonly anchor?: { readonly height: number; readonly hash: string };
 }
 
 /** A running system, as its backup agent sees it. The agent retries every call that rejects. */
@@ -54,7 +58,8 @@ export interface BackupSource extends AsyncDisposable {
   describe(signal: AbortSignal): Promise<{ readonly store: string; readonly shards: readonly number[] }>;
   /**
    * Calls `write` for each file of a base backup. Rejects unless the copy passes the checks of a restore. `previous` is the
-   * shard's newest base backup in this store.
+   * shard's newest base backup in this store, unless a restore has followed it. A system without a log rejects with a
+   * `DivergedError` if its data does not descend from that one.
    */
   takeBase(
     shard: number,
@@ -64,8 +69,8 @@ export interface BackupSource extends AsyncDisposable {
   ): Promise<BaseFacts>;
   /**
    * Only for systems with a log. Resolves without waiting for new entries. Rejects with `log-gap` if the entry at `after`
-   * is no longer kept, or is not part of the shard's history. `timeMs`, if known, is not before that entry: it tells
-   * apart a log that was begun anew, and has reached the same position.
+   * is no longer kept, and with a `DivergedError` if it is not part of the shard's history. `timeMs`, if known, is not
+   * before that entry: it tells apart a log that was begun anew, and has reached the same position.
    */
   readLog?(
     shard: number,
@@ -136,6 +141,8 @@ export interface BackupSystem {
   /** If so, backups reach a bucket only encrypted. */
   readonly hasPrivateKeys: boolean;
   readonly firstLoad?: FirstLoad;
+  /** Where `connect` finds the members. Outside Kubernetes, it tells apart the stores of one machine. */
+  address?(): string;
   /** Runs in the agent's pod. */
   connect(context: RecoveryContext): Promise<BackupSource>;
   /**

@@ -148,3 +148,46 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A scheduled base backup is more than an hour late."
           action: "coracle backup blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue
+      - alert: BlockchainBackupForked
+        expr: time() - (max by (namespace, installation) (coracle_backup_fork_timestamp_seconds{system="blockchain"}) > 0) < 86400
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: The members are a copy of the archived store, or have lost some of its data."
+          action: "coracle backups blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} shows both histories."
+          runbook: docs/guides/monitoring.md#backup-forked
+      - alert: BlockchainCopyRunning
+        expr: max by (namespace, installation) (coracle_backup_running_copies{system="blockchain"}) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Another store runs with the same data or keys."
+          action: "coracle status blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} says where."
+          runbook: docs/guides/monitoring.md#copy-running
+      - alert: BlockchainBackupObjectLost
+        expr: |
+          sum by (namespace, installation) (increase(coracle_backup_lost_objects_total{system="blockchain"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_lost_objects_total{system="blockchain"} unless coracle_backup_lost_objects_total{system="blockchain"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: An object is missing from the archive."
+          action: "coracle status blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} names it."
+          runbook: docs/guides/monitoring.md#backup-object-lost
+      - alert: BlockchainBackupLacksKeys
+        expr: max by (namespace, installation) (coracle_backup_missing_keys{system="blockchain"}) > 0
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: The newest backup lacks private keys that an earlier one has."
+          action: "coracle backups blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} lists the backups."
+          runbook: docs/guides/monitoring.md#backup-lacks-keys
+      - alert: BlockchainTrialRestoreFailing
+        expr: |
+          max by (namespace, installation) (coracle_backup_trial_failed{system="blockchain"}) > 0
+            or time() - (max by (namespace, installation) (coracle_backup_trial_due_timestamp_seconds{system="blockchain"}) > 0) > 3 * 3600
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: The last trial restore has failed, or is three hours late."
+          action: "coracle backups blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} --verify runs one."
+          runbook: docs/guides/monitoring.md#trial-restore-failing

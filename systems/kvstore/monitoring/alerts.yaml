@@ -225,3 +225,38 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The archived log has a gap, whose moments can't be restored."
           action: "coracle backups kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} shows the gap and its cause."
           runbook: docs/guides/monitoring.md#backup-gap
+      - alert: KvstoreBackupForked
+        expr: time() - (max by (namespace, installation) (coracle_backup_fork_timestamp_seconds{system="kvstore"}) > 0) < 86400
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The members are a copy of the archived store, or have lost some of its data."
+          action: "coracle backups kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} shows both histories."
+          runbook: docs/guides/monitoring.md#backup-forked
+      - alert: KvstoreCopyRunning
+        expr: max by (namespace, installation) (coracle_backup_running_copies{system="kvstore"}) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Another store runs with the same data or keys."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} says where."
+          runbook: docs/guides/monitoring.md#copy-running
+      - alert: KvstoreBackupObjectLost
+        expr: |
+          sum by (namespace, installation) (increase(coracle_backup_lost_objects_total{system="kvstore"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_lost_objects_total{system="kvstore"} unless coracle_backup_lost_objects_total{system="kvstore"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: An object is missing from the archive."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names it."
+          runbook: docs/guides/monitoring.md#backup-object-lost
+      - alert: KvstoreTrialRestoreFailing
+        expr: |
+          max by (namespace, installation) (coracle_backup_trial_failed{system="kvstore"}) > 0
+            or time() - (max by (namespace, installation) (coracle_backup_trial_due_timestamp_seconds{system="kvstore"}) > 0) > 3 * 3600
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The last trial restore has failed, or is three hours late."
+          action: "coracle backups kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} --verify runs one."
+          runbook: docs/guides/monitoring.md#trial-restore-failing

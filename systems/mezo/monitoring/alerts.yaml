@@ -199,3 +199,46 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A scheduled base backup is more than an hour late."
           action: "coracle backup mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue
+      - alert: MezoBackupForked
+        expr: time() - (max by (namespace, installation) (coracle_backup_fork_timestamp_seconds{system="mezo"}) > 0) < 86400
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The members are a copy of the archived store, or have lost some of its data."
+          action: "coracle backups mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} shows both histories."
+          runbook: docs/guides/monitoring.md#backup-forked
+      - alert: MezoCopyRunning
+        expr: max by (namespace, installation) (coracle_backup_running_copies{system="mezo"}) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Another store runs with the same data or keys."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} says where."
+          runbook: docs/guides/monitoring.md#copy-running
+      - alert: MezoBackupObjectLost
+        expr: |
+          sum by (namespace, installation) (increase(coracle_backup_lost_objects_total{system="mezo"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_lost_objects_total{system="mezo"} unless coracle_backup_lost_objects_total{system="mezo"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: An object is missing from the archive."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names it."
+          runbook: docs/guides/monitoring.md#backup-object-lost
+      - alert: MezoBackupLacksKeys
+        expr: max by (namespace, installation) (coracle_backup_missing_keys{system="mezo"}) > 0
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The newest backup lacks private keys that an earlier one has."
+          action: "coracle backups mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} lists the backups."
+          runbook: docs/guides/monitoring.md#backup-lacks-keys
+      - alert: MezoTrialRestoreFailing
+        expr: |
+          max by (namespace, installation) (coracle_backup_trial_failed{system="mezo"}) > 0
+            or time() - (max by (namespace, installation) (coracle_backup_trial_due_timestamp_seconds{system="mezo"}) > 0) > 3 * 3600
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The last trial restore has failed, or is three hours late."
+          action: "coracle backups mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} --verify runs one."
+          runbook: docs/guides/monitoring.md#trial-restore-failing

@@ -239,3 +239,46 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A scheduled base backup is more than an hour late."
           action: "coracle backup mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} takes one, or says why it fails."
           runbook: docs/guides/monitoring.md#base-backup-overdue
+      - alert: MojaveBackupForked
+        expr: time() - (max by (namespace, installation) (coracle_backup_fork_timestamp_seconds{system="mojave"}) > 0) < 86400
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The members are a copy of the archived store, or have lost some of its data."
+          action: "coracle backups mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} shows both histories."
+          runbook: docs/guides/monitoring.md#backup-forked
+      - alert: MojaveCopyRunning
+        expr: max by (namespace, installation) (coracle_backup_running_copies{system="mojave"}) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Another store runs with the same data or keys."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} says where."
+          runbook: docs/guides/monitoring.md#copy-running
+      - alert: MojaveBackupObjectLost
+        expr: |
+          sum by (namespace, installation) (increase(coracle_backup_lost_objects_total{system="mojave"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_lost_objects_total{system="mojave"} unless coracle_backup_lost_objects_total{system="mojave"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: An object is missing from the archive."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names it."
+          runbook: docs/guides/monitoring.md#backup-object-lost
+      - alert: MojaveBackupLacksKeys
+        expr: max by (namespace, installation) (coracle_backup_missing_keys{system="mojave"}) > 0
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The newest backup lacks private keys that an earlier one has."
+          action: "coracle backups mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} lists the backups."
+          runbook: docs/guides/monitoring.md#backup-lacks-keys
+      - alert: MojaveTrialRestoreFailing
+        expr: |
+          max by (namespace, installation) (coracle_backup_trial_failed{system="mojave"}) > 0
+            or time() - (max by (namespace, installation) (coracle_backup_trial_due_timestamp_seconds{system="mojave"}) > 0) > 3 * 3600
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The last trial restore has failed, or is three hours late."
+          action: "coracle backups mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} --verify runs one."
+          runbook: docs/guides/monitoring.md#trial-restore-failing

@@ -169,3 +169,38 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The archived log has a gap, whose moments can't be restored."
           action: "coracle backups whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} shows the gap and its cause."
           runbook: docs/guides/monitoring.md#backup-gap
+      - alert: WhitewaterBackupForked
+        expr: time() - (max by (namespace, installation) (coracle_backup_fork_timestamp_seconds{system="whitewater"}) > 0) < 86400
+        for: 3m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The members are a copy of the archived store, or have lost some of its data."
+          action: "coracle backups whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} shows both histories."
+          runbook: docs/guides/monitoring.md#backup-forked
+      - alert: WhitewaterCopyRunning
+        expr: max by (namespace, installation) (coracle_backup_running_copies{system="whitewater"}) > 0
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Another store runs with the same data or keys."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says where."
+          runbook: docs/guides/monitoring.md#copy-running
+      - alert: WhitewaterBackupObjectLost
+        expr: |
+          sum by (namespace, installation) (increase(coracle_backup_lost_objects_total{system="whitewater"}[1h])) > 0
+            or sum by (namespace, installation) (coracle_backup_lost_objects_total{system="whitewater"} unless coracle_backup_lost_objects_total{system="whitewater"} offset 1h) > 0
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: An object is missing from the archive."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names it."
+          runbook: docs/guides/monitoring.md#backup-object-lost
+      - alert: WhitewaterTrialRestoreFailing
+        expr: |
+          max by (namespace, installation) (coracle_backup_trial_failed{system="whitewater"}) > 0
+            or time() - (max by (namespace, installation) (coracle_backup_trial_due_timestamp_seconds{system="whitewater"}) > 0) > 3 * 3600
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The last trial restore has failed, or is three hours late."
+          action: "coracle backups whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} --verify runs one."
+          runbook: docs/guides/monitoring.md#trial-restore-failing

@@ -1,8 +1,8 @@
 /** The running agent. It follows whichever store the members are, and keeps no state outside the destination. */
 import { createSerialQueue } from "@coracle/base/async";
-import { loadCatalogue } from "../catalogue/load.ts";
 import { BackupError } from "../errors.ts";
 import { formatTime, MINUTE_MS } from "../units.ts";
+import { claimStore, type Departure } from "./claim.ts";
 import { describeSource, type Sighting } from "./context.ts";
 import { FinalLogs } from "./final-logs.ts";
 import { sleep, within } from "./runtime.ts";
@@ -23,11 +23,17 @@ export class Archiver {
   readonly #finalLogs: FinalLogs;
   #tasks: Promise<unknown>;
   #current: StoreArchiver | undefined;
+  /** The id on the disks that `#current` archives. */
+  #diskId: string | undefined;
+  /** Kept until the members have another store. */
+  #departure: Departure | undefined;
+  readonly #startedAtMs: number;
   #nextRefresh: Promise<void> | undefined;
   #refreshedAtMs = 0;
 
   constructor(context: Omit<AgentContext, "signal">) {
     const { signal } = this.#stopper;
+    this.#startedAtMs = context.runtime.wallMs();
     this.#finalLogs = new FinalLogs({ ...context, signal }, (shard) => this.#current?.tipOf(shard));
     this.#context = { ...context, signal, source: this.#finalLogs.source };
     const everyMs = context.source.readLog ? context.intervalMs : MINUTE_MS;
@@ -45,6 +51,7 @@ export class Archiver {
       this.#context;
     const archivers = this.#current?.shards ?? [];
     const shards = archivers.map((shard) => shard.status()).sort((a, b) => a.shard - b.shard);
+    const findings = this.#current?.findings;
     const progress = this.#current?.commonMs === undefined ? "starting" : "ok";
     return {
       system,
@@ -64,6 +71,10 @@ export class Archiver {
       failures: Object.values(tally.failures).reduce((sum, count) => sum + count),
       lastError: tally.lastError,
       shards,
+      recipients,
+      findings,
+      lastLoss: tally.lastLoss ?? null,
+      trialDueAtMs: this.#context.trialSchedule?.nextAfter(findings?.trialAtMs ?? this.#startedAtMs) ?? null,
     };
   }
 
@@ -153,15 +164,18 @@ export class Archiver {
   }
 
   async #follow(sighting: Sighting): Promise<void> {
-    const { system, logger, destination, signal } = this.#context;
-    if (this.#current?.store !== sighting.store) {
+    const { logger, destination, signal } = this.#context;
+    this.#departure = this.#current?.departure ?? this.#departure;
+    if (!this.#current || this.#departure || this.#diskId !== sighting.store) {
       // Not awaited, because its shards may be waiting for this very refresh.
       if (this.#current) this.#tasks = Promise.all([this.#tasks, this.#current.stop()]);
       this.#current = undefined;
-      const catalogue = await loadCatalogue(this.#context, system, sighting.store);
+      const catalogue = await claimStore(this.#context, sighting, this.#departure);
       signal.throwIfAborted();
+      [this.#diskId, this.#departure] = [sighting.store, undefined];
       this.#current = new StoreArchiver(this.#context, catalogue, () => this.#refresh());
-      logger.info("archiving", { store: sighting.store, url: destination.url });
+      logger.info("archiving", { store: catalogue.store, url: destination.url });
+      for (const reason of this.#current.findings.warnings) logger.warn("the archive needs attention", { reason });
     }
     await this.#current.update(sighting);
   }

@@ -10,16 +10,18 @@ export async function registerMetrics(
   const { Counter, Gauge } = (await import("prom-client")).default;
   const { system } = status();
   const registers = [registry];
-  const seconds = (name: string, help: string, readMs: () => number | null) =>
+  const gauge = (name: string, help: string, read: () => number) =>
     new Gauge({
       name,
       help,
       registers,
       labelNames: ["system"],
       collect() {
-        this.set({ system }, (readMs() ?? 0) / 1000);
+        this.set({ system }, read());
       },
     });
+  const seconds = (name: string, help: string, readMs: () => number | null | undefined) =>
+    gauge(name, help, () => (readMs() ?? 0) / 1000);
   const total = (name: string, help: string, read: () => number) =>
     new Counter({
       name,
@@ -51,6 +53,35 @@ export async function registerMetrics(
     "The longest scheduled time between base backups",
     () => basePeriodMs,
   );
+  seconds(
+    "coracle_backup_fork_timestamp_seconds",
+    "When the store has forked from another, or 0; a restore resets it",
+    () => status().findings?.forkedAtMs,
+  );
+  seconds(
+    "coracle_backup_trial_timestamp_seconds",
+    "When a trial restore has last passed, or 0",
+    () => status().findings?.trialAtMs,
+  );
+  seconds(
+    "coracle_backup_trial_due_timestamp_seconds",
+    "When the next trial restore should run, or 0 if none is scheduled",
+    () => status().trialDueAtMs,
+  );
+  gauge("coracle_backup_trial_failed", "1 if the last trial restore has failed", () =>
+    Number(status().findings?.hasTrialFailed ?? 0),
+  );
+  gauge(
+    "coracle_backup_running_copies",
+    "Other running stores with the same data or keys",
+    () => status().findings?.copies.length ?? 0,
+  );
+  gauge(
+    "coracle_backup_missing_keys",
+    "Keys or wallets of the last day that the newest backup lacks",
+    () => status().findings?.missingKeys ?? 0,
+  );
+  total("coracle_backup_lost_objects_total", "Objects that were found missing from the archive", () => tally.losses);
   total("coracle_backup_gaps_total", "Gaps in the archived log", () => tally.gaps);
   total("coracle_backup_uploaded_bytes_total", "Bytes sent to the destination", () => tally.uploadedBytes);
   new Counter({

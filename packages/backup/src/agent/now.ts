@@ -1,15 +1,20 @@
 import { continues } from "../catalogue/branches.ts";
+import { holesAfter } from "../catalogue/coverage.ts";
+import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import { type BaseSummary, summarizeBase } from "../catalogue/listing.ts";
 import { loadCatalogue } from "../catalogue/load.ts";
 import type { Base, Catalogue } from "../catalogue/types.ts";
-import { BackupError, isBackupError } from "../errors.ts";
+import { BackupError, isBackupError, isDiverged } from "../errors.ts";
 import { nextTimeline, storeRoot } from "../format/names.ts";
+import type { ParentRecord } from "../format/records.ts";
+import { locationOf } from "../location.ts";
 import { countBytes } from "../progress.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import { checkEncryption } from "../settings.ts";
-import type { BackupSystem } from "../source.ts";
+import type { BackupSystem, RecoveryContext } from "../source.ts";
 import { formatBytes, formatTime } from "../units.ts";
-import { describeSource, type ShardContext, storeChanged } from "./context.ts";
+import { type ClaimContext, claimStore, findOwnStore, recordParent } from "./claim.ts";
+import { describeSource, type ShardContext, type Sighting, storeChanged } from "./context.ts";
 import { LogWriter } from "./log-writer.ts";
 import { sleep, systemRuntime } from "./runtime.ts";
 import { emptyBranch, resumePoint } from "./segments.ts";
@@ -28,7 +33,7 @@ export interface BackupNowResult {
   readonly bases: readonly BaseSummary[];
 }
 
-export type BackupNowOptions = ScratchOptions & Pick<AgentOptions, "destination" | "recipients">;
+export type BackupNowOptions = ScratchOptions & Pick<AgentOptions, "destination" | "recipients" | "location">;
 
 /** Takes a base backup of every shard. It may run beside the agent, whose log then continues them. */
 export async function backupNow(system: BackupSystem, options: BackupNowOptions): Promise<BackupNowResult> {
@@ -53,19 +58,68 @@ export async function archivePresent(
 ) {
   const { destination, recipients = [] } = options;
   checkEncryption(system, destination, recipients);
+  return withMembers(system, options, async (context, sighting) => {
+    const { store } = await claimStore(context, sighting);
+    try {
+      return await archiveTo(store, context, sighting, isLogEnough);
+    } catch (error) {
+      if (!isDiverged(error) || context.source.readLog) throw error;
+      const fork = await claimStore(context, sighting, { store, reason: "behind" });
+      context.log(`${error.message} They are backed up apart, as store ${fork.store}.`);
+      return await archiveTo(fork.store, context, sighting, isLogEnough);
+    }
+  });
+}
+
+/** Records in the running store's archive that it now descends from a backup, and resolves with that store. */
+export function recordRestore(
+  system: BackupSystem,
+  options: BackupNowOptions,
+  restored: Omit<ParentRecord, "reason">,
+): Promise<string> {
+  return withMembers(system, options, async (context, sighting) => {
+    const { store } = await findOwnStore(context, sighting);
+    await recordParent(context, store, { ...restored, reason: "restore" });
+    return store;
+  });
+}
+
+type Context = ClaimContext & Pick<RecoveryContext, "log">;
+
+async function withMembers<T>(
+  system: BackupSystem,
+  options: BackupNowOptions,
+  work: (context: Context, sighting: Sighting) => Promise<T>,
+): Promise<T> {
+  const { destination, recipients = [], location = locationOf(system, process.env) } = options;
   await using scratch = await openScratch(options);
   await using source = await system.connect(scratch);
-  const onUploaded = countBytes((sum) => scratch.log(`Uploading: ${sum} so far.`));
-  const context = { source, destination, recipients, onUploaded, runtime: systemRuntime, signal: scratch.signal };
-  const { store, shards } = await describeSource(context);
-  const load = () => loadCatalogue(context, system.name, store);
+  const { signal, log } = scratch;
+  const onUploaded = countBytes((sum) => log(`Uploading: ${sum} so far.`));
+  const context = {
+    system: system.name,
+    location,
+    source,
+    destination,
+    recipients,
+    onUploaded,
+    runtime: systemRuntime,
+    signal,
+    log,
+  };
+  return await work(context, await describeSource(context));
+}
+
+async function archiveTo(store: string, context: Context, { store: diskId, shards }: Sighting, isLogEnough: boolean) {
+  const { system, source, log } = context;
+  const load = () => loadCatalogue(context, system, store);
   const shardSets = new ShardSetWriter(context, await load());
   const confirm = async () => {
     const sighting = await describeSource(context);
-    if (sighting.store !== store || sighting.shards.join() !== shards.join()) throw storeChanged();
+    if (sighting.store !== diskId || sighting.shards.join() !== shards.join()) throw storeChanged();
     await shardSets.record(sighting);
   };
-  const contextOf = (shard: number) => ({ ...context, root: storeRoot(system.name, store), shard, confirm });
+  const contextOf = (shard: number) => ({ ...context, root: storeRoot(system, store), shard, confirm });
 
   const taken: Base[] = [];
   const reused: Base[] = [];
@@ -76,8 +130,10 @@ export async function archivePresent(
       reused.push(base);
       continue;
     }
-    scratch.log(`Taking a base backup of ${shards.length > 1 ? `shard ${shard}` : system.name}.`);
-    const previous = catalogue.bases.findLast((each) => each.shard === shard)?.facts;
+    log(`Taking a base backup of ${shards.length > 1 ? `shard ${shard}` : system}.`);
+    const previous = isRestoredSinceBackup(catalogue)
+      ? undefined
+      : catalogue.bases.findLast((each) => each.shard === shard)?.facts;
     taken.push(await writeBase(contextOf(shard), timeline, { previous }));
   }
 
@@ -104,9 +160,13 @@ async function findTimeline(
   const branch = resumePoint(catalogue, context.shard);
   try {
     if (branch && context.source.readLog) await new LogWriter(context, branch).read();
-    if (branch) return { timeline: branch.timeline, base: catalogue.bases.findLast((base) => continues(branch, base)) };
+    if (branch) {
+      const isUsable = (base: Base) =>
+        continues(branch, base) && holesAfter(catalogue.holes, branch, base).length === 0;
+      return { timeline: branch.timeline, base: catalogue.bases.findLast(isUsable) };
+    }
   } catch (error) {
-    if (!isBackupError(error, "log-gap")) throw error;
+    if (!isBackupError(error, "log-gap") || isDiverged(error)) throw error;
   }
   return { timeline: nextTimeline(branch?.timeline, context.runtime.newId()) };
 }

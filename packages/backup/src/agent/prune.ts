@@ -6,12 +6,16 @@ import {
   baseFolder,
   eventsFolder,
   gapKey,
+  holeKey,
+  lostKey,
   manifestKey,
   parseBaseName,
   parseSpan,
+  recordKey,
   spanFolder,
   spanId,
   spanKey,
+  trialKey,
 } from "../format/names.ts";
 import { DAY_MS } from "../units.ts";
 
@@ -33,11 +37,27 @@ export async function prune(access: Access, catalogue: Catalogue, expired: Expir
     access,
     expired.gaps.map((gap) => gapKey(root, gap)),
   );
+  await deleteKeys(access, spentRecords(catalogue, expired));
   for (const base of expired.bases) await deleteFolder(access, baseFolder(root, base));
   for (const span of expired.spans) await deleteFolder(access, spanFolder(root, span));
   await deleteFolder(access, eventsFolder(root), (name) => Number.parseInt(name, 10) < expired.cutoffMs);
   await sweepBases(access, catalogue, nowMs);
   await sweepSpans(access, catalogue, expired.cutoffMs);
+}
+
+/** Records that a newer one has replaced, or whose subject is gone. */
+function spentRecords(
+  { root, owners, trials, holes, branches, unreadableBases }: Catalogue,
+  expired: Expired,
+): string[] {
+  const spans = new Set(branches.flatMap((branch) => branch.spans.map(spanId)));
+  const lastPassed = trials.findLast(({ outcome }) => outcome === "passed");
+  return [
+    ...owners.slice(0, -1).map((owner) => recordKey(root, "owner", owner)),
+    ...trials.slice(0, -1).flatMap((trial) => (trial === lastPassed ? [] : trialKey(root, trial))),
+    ...holes.flatMap((hole) => (spans.has(spanId(hole)) ? [] : holeKey(root, hole))),
+    ...unreadableBases.flatMap(({ lost }) => (lost && expired.bases.includes(lost) ? lostKey(root, lost) : [])),
+  ];
 }
 
 async function sweepBases(access: Access, { root, bases, unreadableBases }: Catalogue, nowMs: number): Promise<void> {

@@ -1,11 +1,12 @@
 /** Archives one shard. Its log and its base backups run in separate loops, so that neither waits for the other. */
 import { createSerialQueue } from "@coracle/base/async";
 import { continues } from "../catalogue/branches.ts";
-import { newestMoment, sizeOf } from "../catalogue/coverage.ts";
+import { holesAfter, newestMoment, sizeOf } from "../catalogue/coverage.ts";
+import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import type { TimeRange } from "../catalogue/ranges.ts";
 import type { Base, Catalogue, Tip } from "../catalogue/types.ts";
-import { isBackupError } from "../errors.ts";
-import { type Gap, gapKey, nextTimeline, spanId } from "../format/names.ts";
+import { isBackupError, isDiverged } from "../errors.ts";
+import { type Gap, gapKey, manifestKey, nextTimeline, spanId, spanKey } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
 import type { BaseFacts, LogBatch } from "../source.ts";
 import { MINUTE_MS } from "../units.ts";
@@ -30,6 +31,8 @@ type Context = AgentContext &
     /** Runs the routine base backups of all shards one after the other. */
     inTurn(task: () => Promise<void>): Promise<void>;
     onProgress(): void;
+    /** The members have less than the archive, or another history. */
+    onDiverged(): void;
   };
 
 /** `waiting`: there is no position to read from yet, or the members can't tell whether their log goes on. */
@@ -47,6 +50,8 @@ export class ShardArchiver {
   #logBytesAtBase = 0;
   #restorableAtMs: number | undefined;
   #lastBase: BaseFacts | undefined;
+  /** If so, the next base backup need not continue the last. */
+  #isRestored: boolean;
   /** If so, reading the log from its origin would only meet them again. */
   #hasWrongTimes = false;
   #hasReadLog = false;
@@ -59,7 +64,8 @@ export class ShardArchiver {
     this.#context = { ...context, signal: this.#stopper.signal };
     this.#timeline = branch?.timeline ?? nextTimeline(lastBase?.timeline, runtime.newId());
     this.#writer = branch && source.readLog && new LogWriter(this.#context, branch);
-    this.#bases = catalogue.bases.filter(({ timeline }) => timeline === this.#timeline);
+    this.#bases = this.#usableBases(catalogue);
+    this.#isRestored = isRestoredSinceBackup(catalogue);
     this.#restorableAtMs = isNew ? undefined : newestMoment(catalogue, shard);
     this.#lastBase = isNew ? undefined : lastBase?.facts;
     if (source.readLog) this.#loops.push(repeat(this.#context, { everyMs: intervalMs }, () => this.archiveLog()));
@@ -90,7 +96,7 @@ export class ShardArchiver {
     const { schedule, runtime } = this.#context;
     const base = this.#currentBase();
     const nowMs = runtime.wallMs();
-    if (!base || base.startedAtMs > nowMs + MAX_CLOCK_STEP_MS) return nowMs;
+    if (!base || this.#isRestored || base.startedAtMs > nowMs + MAX_CLOCK_STEP_MS) return nowMs;
     const logBytes = (this.#writer?.storedBytes ?? 0) - this.#logBytesAtBase;
     const isOutgrown = logBytes > Math.max(OUTGROWN_BYTES, sizeOf(base));
     return Math.min(schedule.nextAfter(base.startedAtMs), isOutgrown ? base.startedAtMs + OUTGROWN_MS : Infinity);
@@ -116,7 +122,8 @@ export class ShardArchiver {
         return await this.#extend(this.#writer, isUrgent);
       } catch (error) {
         if (!isBackupError(error, "log-gap")) throw error;
-        await this.#endTimeline("log", error.message);
+        if (isDiverged(error)) this.#diverge(error.message);
+        else await this.#endTimeline("log", error.message);
         return "waiting";
       }
     };
@@ -132,7 +139,8 @@ export class ShardArchiver {
     const knownSpans = writer?.branch.spans ?? [];
     return (catalogue) =>
       this.#serially(async () => {
-        const listed = catalogue.bases.filter(({ timeline }) => timeline === this.#timeline);
+        const relied = this.#currentBase();
+        const listed = this.#usableBases(catalogue);
         const added = this.#bases.filter(
           (base) => !knownBases.includes(base) && !listed.some(({ id }) => id === base.id),
         );
@@ -143,6 +151,15 @@ export class ShardArchiver {
           if (lost === writer.branch.spans.at(-1)) this.#startAt(writer.branch.tip);
           else writer.forget(lost);
         }
+        // The audit reports missing files and segments. It can't see what the catalogue itself has lost.
+        const isListed = (base: Base) =>
+          [...catalogue.bases, ...catalogue.unreadableBases].some(({ id }) => id === base.id);
+        if (relied && !this.#currentBase() && (lost || !isListed(relied))) {
+          const { tally, root, runtime } = this.#context;
+          const key = lost ? spanKey(root, lost) : manifestKey(root, relied);
+          tally.lose(`The object ${key} is missing.`, runtime.wallMs());
+        }
+        this.#isRestored = isRestoredSinceBackup(catalogue) && added.length === 0;
         this.#restorableAtMs = newestMoment(catalogue, this.#context.shard);
         this.#noteProgress();
       });
@@ -211,6 +228,20 @@ export class ShardArchiver {
     this.#bases = [];
   }
 
+  #diverge(reason: string): void {
+    const { logger, shard, onDiverged } = this.#context;
+    logger.warn("the members don't continue the archive", { shard, reason });
+    onDiverged();
+  }
+
+  /** Those of this timeline, unless the log after them has a hole. */
+  #usableBases({ bases, holes }: Catalogue): Base[] {
+    const branch = this.#writer?.branch;
+    return bases.filter(
+      (base) => base.timeline === this.#timeline && !(branch && holesAfter(holes, branch, base).length > 0),
+    );
+  }
+
   #basesWithPresentKeys(): Base[] {
     return this.#bases.filter(({ recipients }) => recipients.join() === this.#context.recipients.join());
   }
@@ -236,12 +267,21 @@ export class ShardArchiver {
     const { shard, source, logger } = this.#context;
     const [writer, logBytes] = [this.#writer, this.#writer?.storedBytes ?? 0];
     this.#isTakingBase = true;
-    const base = await writeBase(this.#context, this.#timeline, { previous: this.#lastBase }).finally(() => {
-      this.#isTakingBase = false;
-    });
+    const previous = this.#isRestored ? undefined : this.#lastBase;
+    const base = await writeBase(this.#context, this.#timeline, { previous })
+      .catch((error: unknown) => {
+        // With a log, a copy may only have met a failover. Reading the log tells.
+        if (!isDiverged(error) || source.readLog) throw error;
+        this.#diverge(error.message);
+      })
+      .finally(() => {
+        this.#isTakingBase = false;
+      });
+    if (!base) return;
     logger.info("stored a base backup", { shard, summary: base.facts.summary, sizeBytes: sizeOf(base) });
     await this.#serially(async () => {
       this.#lastBase = base.facts;
+      this.#isRestored = false;
       if (base.timeline !== this.#timeline) return;
       this.#bases = [...this.#bases, base];
       if (writer === this.#writer) this.#logBytesAtBase = logBytes;

@@ -2,6 +2,7 @@ import { withTimeout } from "@coracle/base/async";
 import { type Logger, silentLogger } from "@coracle/pod";
 import type { Registry } from "prom-client";
 import type { Destination } from "../destination/types.ts";
+import { type Location, locationOf } from "../location.ts";
 import { openScratch } from "../scratch.ts";
 import { checkEncryption, checkSchedule, parseSchedule } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
@@ -19,6 +20,10 @@ export interface AgentOptions {
   readonly recipients?: readonly string[] | undefined;
   /** When base backups are taken: cron, in UTC. Default: at 03:00 for a system with a log, else hourly. */
   readonly schedule?: string | undefined;
+  /** When something else runs trial restores, so that the agent can report one as overdue. */
+  readonly trialSchedule?: string | undefined;
+  /** Where the store runs. Default: what this process's environment says. */
+  readonly location?: Location | undefined;
   /** The recovery window. Default: seven days. */
   readonly retentionMs?: number | undefined;
   /** How often the log is archived. Default: 1000. */
@@ -50,6 +55,8 @@ export async function startAgent(system: BackupSystem, options: AgentOptions): P
   const { destination, recipients = [], retentionMs = 7 * DAY_MS, intervalMs = 1000, logger = silentLogger } = options;
   checkEncryption(system, destination, recipients);
   if (options.schedule !== undefined) checkSchedule(options.schedule);
+  const trialSchedule = options.trialSchedule ? parseSchedule(options.trialSchedule, Date.now()) : undefined;
+  const location = options.location ?? locationOf(system, process.env);
   const stopper = createStopper();
   const context = await openScratch({
     scratch: options.scratch,
@@ -65,7 +72,7 @@ export async function startAgent(system: BackupSystem, options: AgentOptions): P
   const onUploaded = (sizeBytes: number) => {
     tally.uploadedBytes += sizeBytes;
   };
-  const settings = { system: system.name, recipients, schedule, retentionMs, intervalMs };
+  const settings = { system: system.name, location, recipients, schedule, trialSchedule, retentionMs, intervalMs };
   const archiver = new Archiver({
     ...settings,
     source,

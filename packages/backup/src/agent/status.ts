@@ -1,5 +1,6 @@
 import { codeOf, messageOf } from "@coracle/base";
 import type { Logger } from "@coracle/pod";
+import type { Findings } from "./findings.ts";
 
 export type AgentOperation = "destination" | "describe" | "base" | "log" | "retention";
 
@@ -45,12 +46,22 @@ export interface AgentStatus {
   /** Null once the step that failed works again. */
   readonly lastError: AgentError | null;
   readonly shards: readonly ShardStatus[];
+  /** The public keys that it encrypts for. Agents of 0.2.0 report neither these nor the following. */
+  readonly recipients?: readonly string[];
+  /** As of the last review of the archive, at most five minutes ago. */
+  readonly findings?: Findings | undefined;
+  /** The last object that it has found missing, since it started. */
+  readonly lastLoss?: { readonly atMs: number; readonly message: string } | null;
+  /** When the next trial restore should run. Null if none is scheduled. */
+  readonly trialDueAtMs?: number | null;
 }
 
 /** Counts what the agent does, and knows which of its steps are failing. */
 export class Tally {
   readonly failures: Record<AgentOperation, number> = { destination: 0, describe: 0, base: 0, log: 0, retention: 0 };
   gaps = 0;
+  losses = 0;
+  lastLoss: AgentStatus["lastLoss"] = null;
   uploadedBytes = 0;
   readonly #errors = new Map<string, AgentError>();
   readonly #logger: Logger;
@@ -70,6 +81,14 @@ export class Tally {
       this.#logger.warn("a step failed, and will be retried", { operation, shard, reason: message });
     this.failures[operation]++;
     this.#errors.set(step, { atMs, operation, code: codeOf(error) ?? "failed", message });
+  }
+
+  lose(message: string, atMs: number): void {
+    this.losses++;
+    this.lastLoss = { atMs, message };
+    this.#logger.warn("the archive has lost an object; if the newest moment needs it, a base backup follows", {
+      reason: message,
+    });
   }
 
   clear(operation: AgentOperation, shard?: number): void {

@@ -2,18 +2,25 @@
 import { setMaxListeners } from "node:events";
 import type { Logger } from "@coracle/pod";
 import type { Schedule } from "../settings.ts";
-import type { ArchiveContext } from "./context.ts";
+import type { ClaimContext } from "./claim.ts";
 import { sleep } from "./runtime.ts";
 import type { AgentOperation, Tally } from "./status.ts";
 
-export interface AgentContext extends ArchiveContext {
-  readonly system: string;
+export interface AgentContext extends ClaimContext {
   readonly shard?: number;
   readonly schedule: Schedule;
+  /** When trial restores are to run. Something else runs them, since the agent has no private key. */
+  readonly trialSchedule?: Schedule | undefined;
   readonly retentionMs: number;
   readonly intervalMs: number;
   readonly logger: Logger;
   readonly tally: Tally;
+}
+
+interface Pace {
+  readonly everyMs: number;
+  readonly soonMs?: number;
+  readonly maxRetryMs?: number;
 }
 
 export async function tracked<T>(context: AgentContext, operation: AgentOperation, step: () => Promise<T>): Promise<T> {
@@ -29,12 +36,12 @@ export async function tracked<T>(context: AgentContext, operation: AgentOperatio
 }
 
 /**
- * Starts a tracked step every `everyMs` until the signal aborts, and at once if it resolves with "more". After failures,
- * the pause grows from the agent's interval to `maxRetryMs`.
+ * Starts a tracked step every `everyMs` until the signal aborts, and at once if it resolves with "more". With "soon",
+ * the pause is `soonMs`. After failures, it grows from the agent's interval to `maxRetryMs`.
  */
 export async function repeat(
   context: AgentContext,
-  { everyMs, maxRetryMs = everyMs }: { readonly everyMs: number; readonly maxRetryMs?: number },
+  { everyMs, soonMs = everyMs, maxRetryMs = everyMs }: Pace,
   step: () => Promise<unknown>,
 ): Promise<void> {
   const { runtime, signal, intervalMs } = context;
@@ -44,7 +51,7 @@ export async function repeat(
       const outcome = await step();
       failures = 0;
       const tookMs = Math.max(0, runtime.wallMs() - startedAtMs);
-      await sleep(context, outcome === "more" ? 0 : Math.max(0, everyMs - tookMs));
+      await sleep(context, outcome === "more" ? 0 : Math.max(0, (outcome === "soon" ? soonMs : everyMs) - tookMs));
     } catch {
       await sleep(context, Math.min(maxRetryMs, Math.round(intervalMs * 1.5 ** failures++)));
     }

@@ -1,17 +1,30 @@
-/** Archives one store: keeps an archiver for each of its shards, and applies retention. */
+/** Archives one store: keeps an archiver for each of its shards, checks its objects, and applies retention. */
+import { messageOf } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
 import { newestMoment } from "../catalogue/coverage.ts";
-import { loadCatalogue } from "../catalogue/load.ts";
+import { claimedAtMs, lastSeenMs, placeOf } from "../catalogue/lineage.ts";
+import { loadCatalogue, loadStores } from "../catalogue/load.ts";
 import { findExpired } from "../catalogue/retention.ts";
 import type { Catalogue, Tip } from "../catalogue/types.ts";
+import type { Destination } from "../destination/types.ts";
+import { diskIdOf } from "../format/names.ts";
+import { isElsewhere } from "../location.ts";
 import { MINUTE_MS } from "../units.ts";
+import { audit } from "./audit.ts";
+import { type Departure, recordOwner } from "./claim.ts";
 import { type Sighting, storeChanged } from "./context.ts";
+import { type Findings, findingsOf } from "./findings.ts";
 import { prune } from "./prune.ts";
 import { ShardArchiver } from "./shard-archiver.ts";
 import { ShardSetWriter } from "./shard-sets.ts";
 import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { Takeover } from "./takeover.ts";
 
-const RETENTION_INTERVAL_MS = 5 * MINUTE_MS;
+const REVIEW_MS = 5 * MINUTE_MS;
+/** While it is open whether another agent archives the same disks. */
+const WATCH_MS = 15_000;
+/** The objects that make an agent's writes count. */
+const LISTING_KEY = /\.(span|base|gap|shards)$|\/events\//;
 
 export class StoreArchiver {
   readonly #context: AgentContext;
@@ -21,23 +34,48 @@ export class StoreArchiver {
   readonly #shardSets: ShardSetWriter;
   readonly #inTurn = createSerialQueue();
   readonly #catalogue: Catalogue;
+  readonly #takeover: Takeover;
+  readonly #startedAtMs: number;
+  readonly #reviewMs: number;
+  /** What it has written while the former agent may still be running. It is withdrawn if that one goes on. */
+  #tentativeKeys: string[] | undefined = [];
+  #departure: Departure | undefined;
+  #findings: Findings;
   /** What `stop` has to wait for. */
   #tasks: Promise<unknown>;
   #restorableAtMs: number | undefined;
 
   /** `refresh` asks the members who they are, and calls `update` or `stop`. */
   constructor(context: AgentContext, catalogue: Catalogue, refresh: () => Promise<void>) {
-    this.#context = { ...context, signal: this.#stopper.signal };
+    const { destination, runtime, retentionMs } = context;
+    const put: Destination["put"] = (key, ...rest) => {
+      if (LISTING_KEY.test(key)) this.#tentativeKeys?.push(key);
+      return destination.put(key, ...rest);
+    };
+    this.#context = { ...context, signal: this.#stopper.signal, destination: withPut(destination, put) };
+    this.#startedAtMs = runtime.wallMs();
+    this.#takeover = new Takeover(catalogue, this.#startedAtMs);
+    this.#findings = findingsOf(catalogue, [], Infinity, this.#startedAtMs);
     this.#catalogue = catalogue;
     this.#refresh = refresh;
     this.#shardSets = new ShardSetWriter(this.#context, catalogue);
     this.#restorableAtMs = newestMoment(catalogue);
-    const everyMs = Math.min(RETENTION_INTERVAL_MS, context.retentionMs / 2);
-    this.#tasks = repeat(this.#context, { everyMs }, () => tracked(this.#context, "retention", () => this.#review()));
+    this.#reviewMs = Math.min(REVIEW_MS, retentionMs / 2);
+    const pace = { everyMs: this.#reviewMs, soonMs: Math.min(WATCH_MS, this.#reviewMs) };
+    this.#tasks = repeat(this.#context, pace, () => tracked(this.#context, "retention", () => this.#review()));
   }
 
   get store(): string {
     return this.#catalogue.store;
+  }
+
+  /** Set once the members have turned out not to continue this store. */
+  get departure(): Departure | undefined {
+    return this.#departure;
+  }
+
+  get findings(): Findings {
+    return this.#findings;
   }
 
   get shards(): ShardArchiver[] {
@@ -70,6 +108,15 @@ export class StoreArchiver {
   async stop(): Promise<void> {
     this.#stopper.abort();
     await Promise.all([this.#tasks, ...this.shards.map((shard) => shard.stop())]);
+    if (this.#departure?.reason !== "copy" || !this.#tentativeKeys?.length) return;
+    const { destination, logger } = this.#context;
+    const keys = this.#tentativeKeys.splice(0);
+    await destination.delete(keys).catch((error: unknown) => {
+      logger.warn("could not withdraw these objects from the original's archive; delete them", {
+        keys,
+        reason: messageOf(error),
+      });
+    });
   }
 
   #add(shard: number, isNew: boolean): void {
@@ -83,6 +130,7 @@ export class StoreArchiver {
       onProgress: () => {
         this.#restorableAtMs = this.commonMs ?? this.#restorableAtMs;
       },
+      onDiverged: () => this.#leave({ reason: "behind" }),
       confirm: async () => {
         await this.#refresh();
         if (this.#stopper.signal.aborted || this.#shards.get(shard) !== archiver) throw storeChanged();
@@ -98,16 +146,59 @@ export class StoreArchiver {
     this.#shards.delete(shard);
   }
 
+  /** Writes nothing more to this store. The agent then finds another. */
+  #leave(departure: Omit<Departure, "store">): void {
+    this.#departure ??= { ...departure, store: this.store };
+    this.#stopper.abort();
+    // A failure is tracked there, and the agent tries again.
+    this.#refresh().catch(() => undefined);
+  }
+
   /** Compares what the agent believes with what the destination has, and deletes what has expired. */
-  async #review(): Promise<void> {
-    const { system, runtime, retentionMs, schedule, logger } = this.#context;
+  async #review(): Promise<"more" | "soon" | undefined> {
+    const { system, runtime, retentionMs, schedule, logger, tally, location } = this.#context;
     const reconcilers = this.shards.map((shard) => shard.prepareReconcile());
     const catalogue = await loadCatalogue(this.#context, system, this.store);
+    const takeover = this.#takeover.observe(catalogue, runtime.wallMs());
+    if (takeover === "contested") return void this.#leave({ reason: "copy", untilMs: lastSeenMs(this.#catalogue) });
+    if (takeover === "silent") this.#tentativeKeys = undefined;
     if (reconcilers.length > 0) this.#shardSets.reconcile(catalogue);
     await Promise.all(reconcilers.map((reconcile) => reconcile(catalogue)));
     this.#restorableAtMs = this.commonMs ?? newestMoment(catalogue);
-    const expired = findExpired(catalogue, { windowMs: retentionMs, periodMs: schedule.periodMs }, runtime.wallMs());
-    await prune(this.#context, catalogue, expired, runtime.wallMs());
-    if (expired.bases.length > 0) logger.info("deleted expired base backups", { count: expired.bases.length });
+
+    // Counted by the clock, so that an agent that restarts often checks the whole log too.
+    const { losses, hasChanged } = await audit(this.#context, catalogue, Math.floor(runtime.wallMs() / this.#reviewMs));
+    for (const loss of losses) tally.lose(loss, runtime.wallMs());
+    if (hasChanged) return "more";
+    if (takeover === "silent") {
+      if (!placeOf(catalogue) || isElsewhere(placeOf(catalogue), location))
+        await recordOwner(this.#context, this.store, claimedAtMs(catalogue) + 1);
+      const expired = findExpired(catalogue, { windowMs: retentionMs, periodMs: schedule.periodMs }, runtime.wallMs());
+      await prune(this.#context, catalogue, expired, runtime.wallMs());
+      if (expired.bases.length > 0) logger.info("deleted expired base backups", { count: expired.bases.length });
+    }
+    this.#findings = await this.#survey(catalogue);
+    const isNewFork = this.#findings.forkedAtMs !== null && runtime.wallMs() - this.#startedAtMs < MINUTE_MS;
+    return takeover === "open" || isNewFork ? "soon" : undefined;
+  }
+
+  async #survey(catalogue: Catalogue): Promise<Findings> {
+    const { system, source, schedule, runtime } = this.#context;
+    const hasKeys = catalogue.bases.at(-1)?.facts.holds !== undefined;
+    const mayBeCopy = (store: string) => store !== this.store && (hasKeys || diskIdOf(store) === diskIdOf(this.store));
+    const others = await loadStores(this.#context, system, mayBeCopy);
+    const silenceMs = 2 * (source.readLog ? MINUTE_MS : schedule.periodMs);
+    return findingsOf(catalogue, others, Math.max(this.#startedAtMs, runtime.wallMs() - silenceMs), runtime.wallMs());
   }
 }
+
+const withPut = (destination: Destination, put: Destination["put"]): Destination => ({
+  url: destination.url,
+  kind: destination.kind,
+  put,
+  get: (key, signal) => destination.get(key, signal),
+  list: (folder, options) => destination.list(folder, options),
+  folders: (folder, signal) => destination.folders(folder, signal),
+  delete: (keys, signal) => destination.delete(keys, signal),
+  [Symbol.dispose]: () => undefined,
+});

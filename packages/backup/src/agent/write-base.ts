@@ -9,6 +9,7 @@ import { type BaseFile, decodeManifest, encodeRecord, type Manifest } from "../f
 import { collect } from "../prefetch.ts";
 import type { BaseFacts } from "../source.ts";
 import { HOUR_MS } from "../units.ts";
+import { checkNotBehind } from "./claim.ts";
 import type { ShardContext } from "./context.ts";
 import { sleep, within } from "./runtime.ts";
 
@@ -50,6 +51,7 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
   try {
     const facts = origin ?? (await within(context, STALL_MS, take));
     await retried(context, context.confirm);
+    if (previous && !source.readLog) checkNotBehind(facts, previous);
     await checkStored(context, folder, files);
     const release = packageVersion("../../package.json", import.meta.url);
     const hasLog = source.readLog !== undefined;

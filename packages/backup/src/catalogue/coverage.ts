@@ -1,4 +1,5 @@
 /** Which moments can be restored: those that a base backup and its log reach in every shard that may have existed. */
+import { type Hole, spanId } from "../format/names.ts";
 import { continues } from "./branches.ts";
 import { contains, subtract, type TimeRange, union } from "./ranges.ts";
 import type { Base, Branch, Catalogue } from "./types.ts";
@@ -24,13 +25,22 @@ export const allShards = ({ shardSets, bases }: Catalogue): number[] =>
     (a, b) => a - b,
   );
 
+/** The holes that a replay of the branch would meet after the base. */
+export const holesAfter = (holes: readonly Hole[], { spans }: Branch, base: Base): Hole[] =>
+  holes.filter(
+    (hole) => hole.lastIndex > base.facts.position.index && spans.some((span) => spanId(span) === spanId(hole)),
+  );
+
 /** The best comes first: the newest base, with the longest log. */
-export function routesOf({ bases, branches }: Catalogue, shard: number): Route[] {
+export function routesOf({ bases, branches, holes }: Catalogue, shard: number): Route[] {
   const from = (base: Base): Route[] => {
     const fromMs = base.facts.timeMs;
     const logs = branches.filter((branch) => continues(branch, base));
     if (logs.length === 0) return [{ base, branch: undefined, fromMs, toMs: fromMs }];
-    return logs.map((branch) => ({ base, branch, fromMs, toMs: Math.max(fromMs, branch.tip.untilMs) }));
+    return logs.map((branch) => {
+      const endMs = Math.min(branch.tip.untilMs, ...holesAfter(holes, branch, base).map((hole) => hole.fromMs));
+      return { base, branch, fromMs, toMs: Math.max(fromMs, endMs) };
+    });
   };
   return bases
     .filter((base) => base.shard === shard)

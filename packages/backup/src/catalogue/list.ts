@@ -3,9 +3,11 @@ import { eventsFolder } from "../format/names.ts";
 import { readWhole } from "../format/objects.ts";
 import { decodeEvents, type EventsRecord, MAX_RECORD_BYTES } from "../format/records.ts";
 import { collect, prefetch } from "../prefetch.ts";
+import { type Reader, type RecoveryTarget, runningStoreOf, storeNamed } from "./choose.ts";
 import { formatStore, type StoreListing, summarizeStore } from "./listing.ts";
 import { type Access, loadCatalogues, noBackupsText } from "./load.ts";
-import { storeNamed } from "./plan.ts";
+import { planRecovery } from "./plan.ts";
+import type { Catalogue } from "./types.ts";
 
 export interface BackupListing {
   readonly text: string;
@@ -13,6 +15,8 @@ export interface BackupListing {
   readonly url: string;
   /** The one that was archived last comes last. */
   readonly stores: readonly StoreListing[];
+  /** What a restore without options would take. Null if it would ask for a choice, or find nothing. */
+  readonly latest?: { readonly store: string; readonly timeMs: number } | null;
   readonly warnings: readonly string[];
 }
 
@@ -21,19 +25,40 @@ const MAX_EVENT_RECORDS = 500;
 /** What the catalogue offers. It needs no key, and reads no data: `verifyBackups` does. */
 export async function listBackups(
   system: string,
-  options: Access & { readonly store?: string | undefined },
+  options: Access & Reader & { readonly store?: string | undefined },
 ): Promise<BackupListing> {
   const { url } = options.destination;
   const all = await loadCatalogues(options, system);
+  const running = runningStoreOf(all, options);
   const stores: StoreListing[] = [];
   const warnings: string[] = [];
   for (const catalogue of options.store === undefined ? all : [storeNamed(all, options.store)]) {
     warnings.push(...catalogue.unreadableBases.map(({ error }) => error.message));
-    stores.push(summarizeStore(catalogue, await loadEvents(options, catalogue.root, warnings)));
+    stores.push(summarizeStore(catalogue, await loadEvents(options, catalogue.root, warnings), catalogue === running));
   }
   stores.sort((a, b) => (a.restorableAtMs ?? 0) - (b.restorableAtMs ?? 0));
   const title = stores.length > 0 ? `Backups of ${system} at ${url}` : await noBackupsText(options, system);
-  return { text: [title, ...stores.map(formatStore), ...warnings].join("\n\n"), system, url, stores, warnings };
+  return {
+    text: [title, ...stores.map(formatStore), ...warnings].join("\n\n"),
+    system,
+    url,
+    stores,
+    latest: latestOf(all, options),
+    warnings,
+  };
+}
+
+function latestOf(
+  catalogues: readonly Catalogue[],
+  target: RecoveryTarget,
+): NonNullable<BackupListing["latest"]> | null {
+  try {
+    const { catalogue, timeMs } = planRecovery(catalogues, target, Date.now());
+    return { store: catalogue.store, timeMs };
+  } catch (error) {
+    if (isBackupError(error)) return null;
+    throw error;
+  }
 }
 
 async function loadEvents({ destination, signal }: Access, root: string, warnings: string[]): Promise<EventsRecord[]> {

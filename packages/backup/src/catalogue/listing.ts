@@ -1,11 +1,13 @@
 /** What `backups list` says of a store. */
 import { columns } from "@coracle/base/cli";
-import type { Gap } from "../format/names.ts";
+import { type Gap, spanId } from "../format/names.ts";
 import type { EventsRecord } from "../format/records.ts";
+import { formatLocation, type Location } from "../location.ts";
 import { formatBytes, formatTime } from "../units.ts";
 import { allShards, hasLog, newestMoment, restorableRanges, routesOf, sizeOf } from "./coverage.ts";
+import { placeOf } from "./lineage.ts";
 import { contains, formatRange, type TimeRange } from "./ranges.ts";
-import type { Base, Catalogue } from "./types.ts";
+import type { Base, Catalogue, Parent } from "./types.ts";
 
 export interface BaseSummary {
   readonly shard: number;
@@ -32,6 +34,16 @@ export interface EventSummary {
 
 export interface StoreListing {
   readonly store: string;
+  /** Where it ran last. Null if only an agent of 0.2.0 has archived it. */
+  readonly location?: Location | null;
+  /** Whether it is the store of the installation that asks. */
+  readonly isRunning?: boolean;
+  /** What it descends from, oldest first. */
+  readonly parents?: readonly Parent[];
+  /** The public keys of its encrypted base backups. */
+  readonly recipients?: readonly string[];
+  /** When a trial restore has last passed. */
+  readonly trialAtMs?: number | null;
   /** Whether it ever had any. */
   readonly hasData: boolean;
   readonly hasLog: boolean;
@@ -64,17 +76,26 @@ export function summarizeBase(base: Base): BaseSummary {
   };
 }
 
-export function summarizeStore(catalogue: Catalogue, records: readonly EventsRecord[]): StoreListing {
+export function summarizeStore(
+  catalogue: Catalogue,
+  records: readonly EventsRecord[],
+  isRunning: boolean,
+): StoreListing {
   const ranges = restorableRanges(catalogue);
   return {
     store: catalogue.store,
+    location: placeOf(catalogue) ?? null,
+    isRunning,
+    parents: catalogue.parents,
+    recipients: recipientsIn(catalogue),
+    trialAtMs: catalogue.trials.findLast(({ outcome }) => outcome === "passed")?.atMs ?? null,
     hasData: catalogue.hasData,
     hasLog: hasLog(catalogue),
     shards: catalogue.shardSets.at(-1)?.shards ?? allShards(catalogue),
     sizeBytes: catalogue.bases.reduce((sum, base) => sum + sizeOf(base), 0),
     restorableAtMs: newestMoment(catalogue) ?? null,
     ranges,
-    gaps: catalogue.gaps.map((gap) => summarizeGap(catalogue, gap)),
+    gaps: [...catalogue.gaps.map((gap) => summarizeGap(catalogue, gap)), ...summarizeHoles(catalogue)],
     bases: catalogue.bases.map(summarizeBase),
     events: summarizeEvents(catalogue, ranges, records),
   };
@@ -86,6 +107,31 @@ function summarizeGap(catalogue: Catalogue, { shard, timeline, timeMs, cause }: 
   const fromMs = ends.length > 0 ? Math.min(timeMs, Math.max(...ends)) : timeMs;
   const next = routes.findLast((route) => route.base.timeline !== timeline && route.fromMs >= fromMs);
   return { shard, fromMs, toMs: next?.fromMs ?? timeMs, reason: gapReasons[cause] };
+}
+
+function summarizeHoles(catalogue: Catalogue): GapSummary[] {
+  const spans = catalogue.branches.flatMap((branch) => branch.spans);
+  return catalogue.holes.flatMap((hole) => {
+    const { fromMs, afterIndex } = hole;
+    const shard = spans.find((span) => spanId(span) === spanId(hole))?.shard;
+    if (shard === undefined) return [];
+    const next = routesOf(catalogue, shard).findLast((route) => route.fromMs > fromMs);
+    return {
+      shard,
+      fromMs,
+      toMs: next?.fromMs ?? fromMs,
+      reason: `the segment with entry ${afterIndex + 1} is missing`,
+    };
+  });
+}
+
+export const recipientsIn = ({ bases }: Catalogue): string[] => [...new Set(bases.flatMap((base) => base.recipients))];
+
+function formatParent({ reason, store, untilMs, atMs, shard }: Parent): string {
+  const source = store === undefined ? "a backup outside the archive" : `store ${store}`;
+  const moment = untilMs > 0 ? ` as of ${formatTime(untilMs)}` : "";
+  const verb = { copy: "copied from", behind: "fell behind, and forked from", restore: "restored from" }[reason];
+  return `${formatTime(atMs)}  ${shard === undefined ? "" : `shard ${shard} `}${verb} ${source}${moment}`;
 }
 
 function summarizeEvents({ bases }: Catalogue, ranges: readonly TimeRange[], records: readonly EventsRecord[]) {
@@ -117,7 +163,7 @@ export function beforeAllShards(events: readonly EventSummary[]): EventSummary[]
 }
 
 export function formatStore(listing: StoreListing): string {
-  const { store, hasData, ranges, bases, gaps, events } = listing;
+  const { store, hasData, ranges, bases, gaps, events, location, parents = [], recipients = [], trialAtMs } = listing;
   const isSharded = bases.some(({ shard }) => shard > 0);
   const row = (when: string, shard: number, ...rest: string[]) => [
     when,
@@ -126,6 +172,7 @@ export function formatStore(listing: StoreListing): string {
   ];
   const restorable = listing.hasLog ? ranges.map((range) => [formatRange(range)]) : [];
   const sections = {
+    Lineage: parents.map((parent) => [formatParent(parent)]),
     Restorable: ranges.length > 0 ? restorable : [["nothing"]],
     "Base backups": bases.map(({ timeMs, shard, summary, sizeBytes, isEncrypted }) =>
       row(formatTime(timeMs), shard, summary, formatBytes(sizeBytes), isEncrypted ? "encrypted" : ""),
@@ -138,5 +185,11 @@ export function formatStore(listing: StoreListing): string {
   const parts = Object.entries(sections)
     .filter(([, rows]) => rows.length > 0)
     .map(([title, rows]) => `  ${title}\n${columns(rows, { indent: "    " })}`);
-  return [`Store ${store}${hasData ? "" : " (never held data)"}`, ...parts].join("\n");
+  const facts = [
+    ...(location ? [`  In ${formatLocation(location)}`] : []),
+    ...recipients.map((recipient) => `  Encrypted for ${recipient}`),
+    ...(trialAtMs ? [`  A trial restore passed at ${formatTime(trialAtMs)}`] : []),
+  ];
+  const title = `Store ${store}${listing.isRunning ? " (the running store)" : ""}${hasData ? "" : " (never held data)"}`;
+  return [title, ...facts, ...parts].join("\n");
 }

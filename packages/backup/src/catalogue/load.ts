@@ -1,27 +1,33 @@
 /** Reads catalogues. It takes a request for each base backup and each start of an agent, however long the log is. */
 import type { Destination } from "../destination/types.ts";
-import { isBackupError } from "../errors.ts";
+import { BackupError, isBackupError } from "../errors.ts";
 import {
   type BaseName,
+  baseFolder,
   catalogueFolder,
   HAS_DATA,
   manifestKey,
   parseBaseName,
   parseGap,
+  parseHole,
+  parseRecordName,
   parseSegmentName,
   parseShardSet,
   parseSpan,
+  parseTrial,
+  type RecordName,
+  recordKey,
   type Span,
   STORE_ID,
   spanFolder,
   storeRoot,
 } from "../format/names.ts";
 import { readWhole } from "../format/objects.ts";
-import { decodeManifest, MAX_RECORD_BYTES } from "../format/records.ts";
+import { decodeManifest, decodeOwner, decodeParent, MAX_RECORD_BYTES } from "../format/records.ts";
 import type { Segment } from "../format/segment.ts";
 import { collect, prefetch } from "../prefetch.ts";
 import { branchesOf, openSpans, tipOf } from "./branches.ts";
-import type { Base, Catalogue } from "./types.ts";
+import type { Base, Catalogue, UnreadableBase } from "./types.ts";
 
 export interface Access {
   readonly destination: Destination;
@@ -30,10 +36,20 @@ export interface Access {
 
 /** The stores of which anything was archived. */
 export async function loadCatalogues(access: Access, system: string): Promise<Catalogue[]> {
-  const stores = (await access.destination.folders(`${system}/`, access.signal)).filter((name) => STORE_ID.test(name));
+  const catalogues = await loadStores(access, system, () => true);
+  return catalogues.filter(({ hasData, bases, parents }) => hasData || bases.length > 0 || parents.length > 0);
+}
+
+export async function loadStores(
+  access: Access,
+  system: string,
+  isWanted: (store: string) => boolean,
+): Promise<Catalogue[]> {
+  const names = await access.destination.folders(`${system}/`, access.signal);
+  const stores = names.filter((name) => STORE_ID.test(name) && isWanted(name));
   const catalogues: Catalogue[] = [];
   for (const store of stores) catalogues.push(await loadCatalogue(access, system, store));
-  return catalogues.filter(({ hasData, bases }) => hasData || bases.length > 0);
+  return catalogues;
 }
 
 export async function loadCatalogue(access: Access, system: string, store: string): Promise<Catalogue> {
@@ -44,29 +60,83 @@ export async function loadCatalogue(access: Access, system: string, store: strin
   const named = <T>(suffix: string, parse: (name: string) => T | undefined): T[] =>
     names.filter((name) => name.endsWith(suffix)).flatMap((name) => parse(name.slice(0, -suffix.length)) ?? []);
 
-  const { bases, unreadableBases } = await loadBases(access, root, named(".base", parseBaseName));
+  const { bases, unreadableBases } = await loadBases(
+    access,
+    root,
+    named(".base", parseBaseName),
+    named(".lost", parseBaseName),
+  );
   const spans = named(".span", parseSpan);
   const loadTip = async (span: Span) => [span, tipOf(span, (await listSegments(access, root, span)).at(-1))] as const;
   return {
     store,
     root,
-    hasData: names.includes(HAS_DATA) || unreadableBases.length > 0 || bases.some(({ facts }) => !facts.isEmpty),
+    hasData:
+      names.includes(HAS_DATA) ||
+      unreadableBases.some(({ lost }) => !lost?.facts.isEmpty) ||
+      bases.some(({ facts }) => !facts.isEmpty),
     bases,
     unreadableBases,
     branches: branchesOf(spans, await collect(prefetch(openSpans(spans), loadTip))),
     shardSets: named(".shards", parseShardSet),
     gaps: named(".gap", parseGap).sort((a, b) => a.timeMs - b.timeMs),
+    holes: named(".hole", parseHole),
+    owners: await loadRecords(
+      access,
+      named(".owner", parseRecordName),
+      (name) => recordKey(root, "owner", name),
+      decodeOwner,
+    ),
+    parents: await loadRecords(
+      access,
+      named(".parent", parseRecordName),
+      (name) => recordKey(root, "parent", name),
+      decodeParent,
+    ),
+    trials: named(".trial", parseTrial),
   };
 }
 
-async function loadBases({ destination, signal }: Access, root: string, names: readonly BaseName[]) {
-  const unreadableBases: Catalogue["unreadableBases"][number][] = [];
+/** A damaged record must not keep a backup from being restored. Without it, a restore asks for `--store`. */
+async function loadRecords<T>(
+  { destination, signal }: Access,
+  names: readonly RecordName[],
+  keyOf: (name: RecordName) => string,
+  decode: (key: string, bytes: Buffer) => T,
+): Promise<(T & RecordName)[]> {
+  const load = async (name: RecordName) => {
+    const key = keyOf(name);
+    try {
+      return [{ ...decode(key, await readWhole(key, destination.get(key, signal), MAX_RECORD_BYTES)), ...name }];
+    } catch (error) {
+      if (isBackupError(error, "damaged") || isBackupError(error, "missing")) return [];
+      throw error;
+    }
+  };
+  return (await collect(prefetch(names, load))).flat();
+}
+
+async function loadBases(
+  { destination, signal }: Access,
+  root: string,
+  names: readonly BaseName[],
+  lostNames: readonly BaseName[],
+) {
+  const unreadableBases: UnreadableBase[] = [];
   const load = async (name: BaseName): Promise<Base[]> => {
     const key = manifestKey(root, name);
     try {
-      return [
-        { ...decodeManifest(key, await readWhole(key, destination.get(key, signal), MAX_RECORD_BYTES)), ...name },
-      ];
+      const base = {
+        ...decodeManifest(key, await readWhole(key, destination.get(key, signal), MAX_RECORD_BYTES)),
+        ...name,
+      };
+      if (!lostNames.some(({ id }) => id === name.id)) return [base];
+      const error = new BackupError(
+        "missing",
+        `A file of the base backup ${baseFolder(root, name)} is missing or truncated.`,
+      );
+      unreadableBases.push({ ...name, error, lost: base });
+      return [];
     } catch (error) {
       if (isBackupError(error, "damaged") || isBackupError(error, "refused")) unreadableBases.push({ ...name, error });
       // Retention may have deleted it since it was listed.

@@ -33,6 +33,13 @@ export function findExpired(catalogue: Catalogue, policy: RetentionPolicy, nowMs
     kept.add(bases.findLast((base) => base.shard === shard));
     kept.add(bases.findLast((base) => base.shard === shard && !base.facts.isEmpty));
   }
+  const holders = lastHolders(bases);
+  for (const base of holders.values()) kept.add(base);
+  // Backups of 0.2.0 don't say which keys they have, so the last of them may be the only one with some.
+  if (holders.size > 0) kept.add(bases.findLast(({ facts }) => facts.holds === undefined));
+  // The files that are left of a damaged backup may still have its keys.
+  const lost = catalogue.unreadableBases.flatMap((base) => base.lost ?? []);
+  const isSpent = (base: Base) => isOld(base) && (base.facts.holds ?? []).every((key) => holders.has(key));
   for (const branch of branches.filter(({ tip }) => tip.untilMs >= cutoffMs)) {
     const start = bases.findLast((base) => isOld(base) && continues(branch, base));
     const startIndex = start?.facts.position.index ?? -1;
@@ -42,11 +49,15 @@ export function findExpired(catalogue: Catalogue, policy: RetentionPolicy, nowMs
   const timelines = new Set([...kept].map((each) => each?.timeline));
   return {
     cutoffMs,
-    bases: bases.filter((base) => !kept.has(base)),
+    bases: [...bases.filter((base) => !kept.has(base)), ...lost.filter(isSpent)],
     spans: [...new Set(branches.flatMap(({ spans }) => spans))].filter((span) => !kept.has(span)),
     gaps: gaps.filter(({ timeMs, timeline }) => timeMs < cutoffMs && !timelines.has(timeline)),
   };
 }
+
+/** For each key or wallet, the newest backup that has it. */
+const lastHolders = (bases: readonly Base[]): Map<string, Base> =>
+  new Map(bases.flatMap((base) => (base.facts.holds ?? []).map((key) => [key, base] as const)));
 
 /**
  * Backups age only as newer ones succeed. The window ends at the newest restorable moment, and the time between two base

@@ -1,9 +1,17 @@
 import type { BackupError } from "../errors.ts";
-import type { BaseName, Gap, ShardSet, Span } from "../format/names.ts";
-import type { Manifest } from "../format/records.ts";
+import type { BaseName, Gap, Hole, RecordName, ShardSet, Span, Trial } from "../format/names.ts";
+import type { Manifest, OwnerRecord, ParentRecord } from "../format/records.ts";
 import type { Position } from "../source.ts";
 
 export interface Base extends BaseName, Manifest {}
+export interface Owner extends RecordName, OwnerRecord {}
+export interface Parent extends RecordName, ParentRecord {}
+
+export interface UnreadableBase extends BaseName {
+  readonly error: BackupError;
+  /** Set if the manifest is whole, and the agent has found a file missing. */
+  readonly lost?: Base;
+}
 
 /** Where an archived log ends. For the times, see `SegmentName`. */
 export interface Tip {
@@ -34,5 +42,10 @@ export interface Catalogue {
   readonly branches: readonly Branch[];
   readonly shardSets: readonly ShardSet[];
   readonly gaps: readonly Gap[];
-  readonly unreadableBases: readonly (BaseName & { readonly error: BackupError })[];
+  readonly unreadableBases: readonly UnreadableBase[];
+  readonly holes: readonly Hole[];
+  /** Each start of an agent adds one, and the last counts. An archive of 0.2.0 has none. */
+  readonly owners: readonly Owner[];
+  readonly parents: readonly Parent[];
+  readonly trials: readonly Trial[];
 }

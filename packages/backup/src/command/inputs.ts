@@ -38,7 +38,7 @@ export function parseShard(text: string): number {
 }
 
 export async function readIdentities(file: string | undefined, io: CommandIo): Promise<string[]> {
-  if (file === undefined) return [];
+  if (file === undefined) return io.env.BACKUP_KEY ? parseIdentities(io.env.BACKUP_KEY, "BACKUP_KEY") : [];
   if (file === "-") return parseIdentities(await readKeyLine(io.stdin), "The standard input");
   if (file.includes("AGE-SECRET-KEY-"))
     throw new BackupError(

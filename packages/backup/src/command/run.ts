@@ -2,6 +2,7 @@ import { codeOf, messageOf } from "@coracle/base";
 import { Command, CommanderError } from "commander";
 import { createStopper } from "../agent/steps.ts";
 import { BackupError } from "../errors.ts";
+import { locationOf } from "../location.ts";
 import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
@@ -59,6 +60,7 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
     using interrupt = listenForInterrupt();
     const options = {
       ...target,
+      location: locationOf(system, io.env),
       destination,
       log,
       signal: interrupt.signal,

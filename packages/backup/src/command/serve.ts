@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createLogger, runPod, serveHealth } from "@coracle/pod";
 import { startAgent } from "../agent/start.ts";
+import { locationOf } from "../location.ts";
 import { parseRetention } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf, recipientsOf } from "./inputs.ts";
@@ -16,6 +17,8 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
   const settings = {
     recipients: await recipientsOf(env),
     schedule: env.BACKUP_SCHEDULE?.trim() || undefined,
+    trialSchedule: env.BACKUP_TRIAL_SCHEDULE?.trim() || undefined,
+    location: locationOf(system, env),
     retentionMs: env.BACKUP_RETENTION?.trim() ? parseRetention(env.BACKUP_RETENTION) : undefined,
     scratch: env.BACKUP_SCRATCH ? join(env.BACKUP_SCRATCH, `${system.name}-backup-agent`) : undefined,
   };
@@ -25,7 +28,7 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     health.hold("starting");
     // An emptyDir outlives a container that was killed during a backup.
     if (settings.scratch) await rm(settings.scratch, { recursive: true, force: true });
-    const firstLoad = await startFromBackup(system, env, { logger, health, scratch: settings.scratch });
+    const firstLoad = await startFromBackup(system, env, { logger, health, destination, scratch: settings.scratch });
     const agent = await startAgent(system, { ...settings, destination, logger, metrics: health.metrics });
     health.serveJson("/backups", agent.status);
     const phases = [

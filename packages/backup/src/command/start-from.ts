@@ -1,8 +1,10 @@
 /** The agent's variables START_FROM_URL, START_FROM_STORE, START_FROM_TIME and START_FROM_KEY. */
 import type { HealthServer, Logger, Phase } from "@coracle/pod";
 import { registerFirstLoadMetric } from "../agent/metrics.ts";
+import type { Destination } from "../destination/types.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
+import { locationOf } from "../location.ts";
 import { keepLoadingIfAwaited, loadIfAwaited } from "../recovery/first-load.ts";
 import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
@@ -12,13 +14,15 @@ interface AgentPod {
   readonly logger: Logger;
   readonly health: Pick<HealthServer, "hold" | "metrics">;
   readonly scratch: string | undefined;
+  /** The agent's own. */
+  readonly destination: Destination;
 }
 
 /** Resolves once the store has its data, so that an empty store is not archived, and `helm --wait` waits for the load. */
 export async function startFromBackup(
   system: BackupSystem,
   env: NodeJS.ProcessEnv,
-  { logger, health, scratch }: AgentPod,
+  { logger, health, scratch, destination }: AgentPod,
 ): Promise<Phase[]> {
   const { START_FROM_URL: url, START_FROM_STORE: store, START_FROM_TIME: time, START_FROM_KEY: key } = env;
   if (!url) return [];
@@ -31,6 +35,8 @@ export async function startFromBackup(
     toTimeMs: time ? parseTime(time) : undefined,
     identities: key ? await parseIdentities(key, "START_FROM_KEY") : [],
     destination: await destinationOf(system.name, env, url),
+    location: locationOf(system, env),
+    recordIn: destination,
     scratch,
     log: (line: string) => logger.info(line),
     onAwaited: await registerFirstLoadMetric(health.metrics, system.name),

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { backupNow } from "../agent/now.ts";
+import { backupNow, recordRestore } from "../agent/now.ts";
 import { listBackups } from "../catalogue/list.ts";
 import { BackupError } from "../errors.ts";
 import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
@@ -42,7 +42,7 @@ const common = {
   "--from <url>": "file:///FOLDER or s3://BUCKET/PREFIX (default: $BACKUP_URL)",
   "--json": "print the result as JSON, on the last line",
 };
-const reading = { ...common, "--store <id>": "which store, if the destination has several" };
+const reading = { ...common, "--store <id>": "a store other than the running one and its ancestors" };
 const recovering = {
   ...reading,
   "--to-time <time>": "the moment, in RFC 3339 with a zone (default: the newest)",
@@ -67,9 +67,9 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
     run: fetch,
   },
   verify: {
-    help: "restore into a scratch folder, and compare digests",
+    help: "restore into a scratch folder, compare digests, and record the outcome in $BACKUP_URL",
     flags: recovering,
-    run: ({ system, options }) => verifyBackups(system, options),
+    run: ({ system, options, flags }) => verifyBackups(system, { ...options, isRecorded: flags.from === undefined }),
   },
   restore: {
     help: "replace the running system's data",
@@ -80,6 +80,16 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
       "--no-backup": "don't archive the present data first",
     },
     run: restore,
+  },
+  restored: {
+    help: "record a restore that another command has made, so that it is not taken for old disks",
+    flags: {
+      "--json": common["--json"],
+      "--store <id>": "the store that was restored (default: a backup outside the archive)",
+      "--to-time <time>": "its moment, as the restore has named it",
+      "--shard <number>": "only this shard was restored",
+    },
+    run: restored,
   },
 };
 
@@ -102,14 +112,25 @@ async function restore({ system, options, flags, io: { env } }: Call) {
       "refused",
       `This replaces the data of ${system.name}. Add --yes to do so, or --dry-run to check first.`,
     );
-  if (flags.dryRun || !flags.backup || !system.load)
-    return restoreBackup(system, { ...options, isDryRun: flags.dryRun });
-  // Not into --from, which may be another installation's, and encrypted.
-  if (!env.BACKUP_URL)
+  if (flags.dryRun || !system.load) return restoreBackup(system, { ...options, isDryRun: flags.dryRun });
+  if (flags.backup && !env.BACKUP_URL)
     throw new BackupError(
       "refused",
       "The present data can't be archived first, because BACKUP_URL is not set. Set it, or add --no-backup.",
     );
-  using destination = await destinationOf(system.name, env);
-  return await restoreBackup(system, { ...options, keepIn: { destination, recipients: await recipientsOf(env) } });
+  // Not into --from, which may be another installation's, and encrypted.
+  using destination = env.BACKUP_URL ? await destinationOf(system.name, env) : undefined;
+  const keepIn = flags.backup && destination ? { destination, recipients: await recipientsOf(env) } : undefined;
+  return await restoreBackup(system, { ...options, keepIn, recordIn: destination });
+}
+
+async function restored({ system, options }: Call) {
+  const { store: parent, toTimeMs, shard } = options;
+  if ((parent === undefined) !== (toTimeMs === undefined))
+    throw new BackupError(
+      "bad-setting",
+      "Give both --store and --to-time, or neither for a backup outside the archive.",
+    );
+  const store = await recordRestore(system, options, { store: parent, untilMs: toTimeMs ?? 0, shard });
+  return { store, text: `Recorded that store ${store} was restored.` };
 }

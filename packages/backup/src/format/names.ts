@@ -1,7 +1,8 @@
 /**
  * The names of a store's objects, below `SYSTEM/STORE/`:
  *
- * - `catalogue/`: the manifests of base backups, and empty objects whose names record spans, gaps and sets of shards
+ * - `catalogue/`: the manifests of base backups, the store's owner and parents, and empty objects whose names record
+ *   spans, gaps, sets of shards, lost objects and trial restores
  * - `bases/BASE/FILE`, `log/SPAN/SEGMENT`, `events/EVENTS`
  *
  * Names hold all that planning needs, so it takes few requests and no key. Parsers return undefined for a foreign name.
@@ -61,6 +62,25 @@ export interface Gap {
   readonly cause: "log" | "clock";
 }
 
+/** The entries after `afterIndex` up to `lastIndex` are missing from a span, whose log is whole up to `fromMs`. */
+export interface Hole extends SpanId {
+  readonly afterIndex: number;
+  readonly lastIndex: number;
+  readonly fromMs: number;
+}
+
+/** The outcome of a trial restore. */
+export interface Trial {
+  readonly atMs: number;
+  readonly outcome: "passed" | "failed";
+}
+
+/** Names a record of the store's owner, or of a parent. */
+export interface RecordName {
+  readonly atMs: number;
+  readonly id: string;
+}
+
 export const HAS_DATA = "has-data";
 export const STORE_ID = /^[A-Za-z0-9][A-Za-z0-9-]{0,127}$/;
 export const FILE_NAME = /^[A-Za-z0-9][\w.-]{0,199}$/;
@@ -81,6 +101,9 @@ const spanPattern = fields(
 );
 const segmentPattern = fields(NUMBER, `${NUMBER}-${NUMBER}`, TIME, TIME, "log");
 const gapPattern = fields(OWNER, TIME, "(log|clock)");
+const holePattern = fields(`${ID}-${NUMBER}`, `${NUMBER}-${NUMBER}`, TIME);
+const trialPattern = fields(TIME, "(passed|failed)");
+const recordPattern = fields(TIME, ID);
 const shardSetPattern = fields(TIME, TIME, "(\\d{1,5}-\\d{1,5}(?:_\\d{1,5}-\\d{1,5})*)");
 
 function pad(value: number, digits: number): string {
@@ -105,6 +128,22 @@ export const eventsKey = (root: string, span: Span, segment: SegmentName): strin
 
 export const gapKey = (root: string, gap: Gap): string =>
   `${catalogueFolder(root)}${owner(gap)}.${time(gap.timeMs)}.${gap.cause}.gap`;
+
+export const holeKey = (root: string, hole: Hole): string =>
+  `${catalogueFolder(root)}${spanId(hole)}.${hole.afterIndex}-${hole.lastIndex}.${time(hole.fromMs)}.hole`;
+
+/** Says that a file of the base backup is missing. */
+export const lostKey = (root: string, base: BaseName): string => `${catalogueFolder(root)}${baseName(base)}.lost`;
+
+export const trialKey = (root: string, { atMs, outcome }: Trial): string =>
+  `${catalogueFolder(root)}${time(atMs)}.${outcome}.trial`;
+
+export const recordKey = (root: string, kind: "owner" | "parent", { atMs, id }: RecordName): string =>
+  `${catalogueFolder(root)}${time(atMs)}.${id}.${kind}`;
+
+/** A fork is named after the id on the members' disks, which it shares with the store that it has left. */
+export const forkName = (diskId: string, fingerprint: string): string => `${diskId}-fork-${fingerprint.slice(0, 8)}`;
+export const diskIdOf = (store: string): string => store.replace(/-fork-[0-9a-f]{8}$/, "");
 
 /** The number is for people. The id keeps apart the timelines that two agents begin at once. */
 export const nextTimeline = (previous: string | undefined, id: string): string =>
@@ -160,6 +199,22 @@ export function parseGap(name: string): Gap | undefined {
   return timeline
     ? { shard: Number(shard), timeline, timeMs: Number(timeMs), cause: cause as Gap["cause"] }
     : undefined;
+}
+
+export function parseHole(name: string): Hole | undefined {
+  const [, writer, ...numbers] = holePattern.exec(name) ?? [];
+  const [number = 0, afterIndex = 0, lastIndex = 0, fromMs = 0] = numbers.map(Number);
+  return writer ? { writer, number, afterIndex, lastIndex, fromMs } : undefined;
+}
+
+export function parseTrial(name: string): Trial | undefined {
+  const [, atMs, outcome] = trialPattern.exec(name) ?? [];
+  return outcome ? { atMs: Number(atMs), outcome: outcome as Trial["outcome"] } : undefined;
+}
+
+export function parseRecordName(name: string): RecordName | undefined {
+  const [, atMs, id] = recordPattern.exec(name) ?? [];
+  return id ? { atMs: Number(atMs), id } : undefined;
 }
 
 export function parseShardSet(name: string): ShardSet | undefined {

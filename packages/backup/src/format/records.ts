@@ -1,4 +1,5 @@
 /** The archive's JSON objects. They are never encrypted: the agent, which has no private key, reads them. */
+import type { Location } from "../location.ts";
 import type { BaseFacts, LogEvent } from "../source.ts";
 import { FILE_NAME } from "./names.ts";
 import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
@@ -29,6 +30,26 @@ export interface EventsRecord {
   readonly events: readonly LogEvent[];
 }
 
+export interface OwnerRecord {
+  readonly location: Location;
+}
+
+/** Where a store's data has come from. */
+export interface ParentRecord {
+  /**
+   * - `copy`: the members have the parent's disks, and run elsewhere or beside it.
+   * - `behind`: they run in its place, but lack some of what it has archived.
+   * - `restore`: an operator has restored it.
+   */
+  readonly reason: "copy" | "behind" | "restore";
+  /** Absent after a restore from outside an archive. */
+  readonly store?: string | undefined;
+  /** The parent's last moment that is known to belong to this history, or 0. */
+  readonly untilMs: number;
+  /** Set if only this shard was restored. */
+  readonly shard?: number | undefined;
+}
+
 type Check = (value: unknown) => boolean;
 
 const isText: Check = (value) => typeof value === "string";
@@ -39,6 +60,10 @@ const matches =
   (pattern: RegExp): Check =>
   (value) =>
     typeof value === "string" && pattern.test(value);
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
 const listOf =
   (check: Check): Check =>
   (value) =>
@@ -58,7 +83,9 @@ const isManifest = shape({
     timeMs: isTime,
     digest: isText,
     summary: isText,
-    isEmpty: (value) => value === undefined || isFlag(value),
+    isEmpty: optional(isFlag),
+    holds: optional(listOf(isText)),
+    anchor: optional(shape({ height: isCount, hash: isText })),
   }),
   files: listOf(shape({ name: matches(FILE_NAME), sizeBytes: isCount, sha256: matches(/^[0-9a-f]{64}$/) })),
 });
@@ -69,13 +96,26 @@ const isEventsRecord = shape({
   events: listOf(shape({ index: isCount, timeMs: isTime, text: isText })),
 });
 
-export function encodeRecord(key: string, record: Manifest | EventsRecord): Buffer {
+const isOwnerRecord = shape({
+  location: (value) => value instanceof Object && Object.values(value).every(isText),
+});
+
+const isParentRecord = shape({
+  reason: matches(/^(copy|behind|restore)$/),
+  store: optional(isText),
+  untilMs: isTime,
+  shard: optional(isCount),
+});
+
+export function encodeRecord(key: string, record: Manifest | EventsRecord | OwnerRecord | ParentRecord): Buffer {
   const content = { format: FORMAT_VERSION, ...record };
   return Buffer.from(JSON.stringify({ ...content, sha256: checksumOf(key, content) }));
 }
 
 export const decodeManifest = (key: string, bytes: Buffer) => decode(key, bytes, isManifest) as Manifest;
 export const decodeEvents = (key: string, bytes: Buffer) => decode(key, bytes, isEventsRecord) as EventsRecord;
+export const decodeOwner = (key: string, bytes: Buffer) => decode(key, bytes, isOwnerRecord) as OwnerRecord;
+export const decodeParent = (key: string, bytes: Buffer) => decode(key, bytes, isParentRecord) as ParentRecord;
 
 const checksumOf = (key: string, content: object) => checksum(key, JSON.stringify(content)).toString("hex");
 

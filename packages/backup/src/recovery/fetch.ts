@@ -1,7 +1,10 @@
 /** Recovery rebuilds an ordinary backup first, away from the running system. So a bad object changes nothing. */
+
+import type { RecoveryTarget } from "../catalogue/choose.ts";
 import { type Route, routesOf } from "../catalogue/coverage.ts";
 import { type Access, loadCatalogues, noBackupsText } from "../catalogue/load.ts";
-import { checkNothingNewer, type Plan, planRecovery, type RecoveryTarget } from "../catalogue/plan.ts";
+import { checkNothingNewer, type Plan, planRecovery } from "../catalogue/plan.ts";
+import type { Catalogue } from "../catalogue/types.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
@@ -38,12 +41,16 @@ export interface Recovery {
   readonly access: HistoryAccess;
 }
 
-export async function prepareRecovery(system: BackupSystem, options: ArchiveOptions): Promise<Recovery> {
+export async function prepareRecovery(
+  system: BackupSystem,
+  options: ArchiveOptions,
+  loaded?: readonly Catalogue[],
+): Promise<Recovery> {
   const { destination, signal, identities = [], log = () => undefined } = options;
-  const catalogues = await loadCatalogues(options, system.name);
+  const catalogues = loaded ?? (await loadCatalogues(options, system.name));
   if (catalogues.length === 0) throw new BackupError("missing", await noBackupsText(options, system.name));
   const plan = planRecovery(catalogues, options, Date.now());
-  if (options.toTimeMs === undefined) {
+  if (plan.isNewest) {
     await checkNoUnlistedLog(plan, options);
     checkNothingNewer(plan, options.shard);
   }

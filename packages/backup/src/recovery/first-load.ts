@@ -3,13 +3,14 @@ import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem, FirstLoad } from "../source.ts";
-import { type ArchiveOptions, fetchBackup } from "./fetch.ts";
+import { fetchBackup } from "./fetch.ts";
+import { type RestoreBackupOptions, recordLineage } from "./restore.ts";
 
 const MIN_RETRY_MS = 500;
 const MAX_RETRY_MS = 60_000;
 const CHECK_EVERY_MS = 10_000;
 
-export interface FirstLoadOptions extends ArchiveOptions {
+export interface FirstLoadOptions extends RestoreBackupOptions {
   readonly signal: AbortSignal;
   readonly onAwaited: (isAwaited: boolean) => void;
   readonly onProblem: (problem: string) => void;
@@ -28,8 +29,10 @@ export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, opti
       retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
       await using context = await openScratch(options);
       context.log(`The store waits for a backup. Reading ${options.destination.url}`);
-      context.log((await fetchBackup(system, { ...options, folder: context.scratch })).text);
+      const fetched = await fetchBackup(system, { ...options, folder: context.scratch });
+      context.log(fetched.text);
       context.log(await store.load(context, context.scratch));
+      await recordLineage(system, options, fetched);
       return options.onAwaited(false);
     } catch (error) {
       if (!signal.aborted) options.onProblem(messageOf(error));

@@ -1,5 +1,6 @@
 import { messageOf } from "@coracle/base";
-import { archivePresent, type BackupNowOptions } from "../agent/now.ts";
+import { archivePresent, type BackupNowOptions, recordRestore } from "../agent/now.ts";
+import type { Destination } from "../destination/types.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
@@ -10,6 +11,8 @@ export interface RestoreBackupOptions extends ArchiveOptions {
   readonly isDryRun?: boolean | undefined;
   /** Where the running store is archived before it is replaced. */
   readonly keepIn?: Pick<BackupNowOptions, "destination" | "recipients"> | undefined;
+  /** The running store's own destination, in which to record what it now descends from. */
+  readonly recordIn?: Destination | undefined;
 }
 
 export interface RestoreResult extends FetchResult {
@@ -32,7 +35,21 @@ export async function restoreBackup(system: BackupSystem, options: RestoreBackup
   const undo = isDryRun ? null : await keepPresent(system, options);
   await using context = await openScratch(options);
   const loaded = await system.load(context, { folder, timeMs: result.timeMs, shard, isDryRun });
+  if (!isDryRun) await recordLineage(system, options, result);
   return { ...result, text: `${result.text}\n${loaded}`, isDryRun, undo };
+}
+
+/** Never rejects: the data is restored, and without the record a later restore only asks for `--store`. */
+export async function recordLineage(
+  system: BackupSystem,
+  options: RestoreBackupOptions,
+  { store, timeMs }: FetchResult,
+): Promise<void> {
+  const { recordIn: destination, shard, log } = options;
+  if (!destination) return;
+  await recordRestore(system, { ...options, destination }, { store, untilMs: timeMs, shard }).catch((error: unknown) =>
+    log?.(`The archive could not record the restore, so a later one may ask for --store: ${messageOf(error)}`),
+  );
 }
 
 async function keepPresent(system: BackupSystem, options: RestoreBackupOptions): Promise<RestoreResult["undo"]> {

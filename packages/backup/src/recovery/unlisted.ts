@@ -1,6 +1,8 @@
 /** No other object refers to the catalogue's newest ones. Their loss shows only by the data that they have left behind. */
+
+import type { RecoveryTarget } from "../catalogue/choose.ts";
 import { type Access, isAbsent, listSegments } from "../catalogue/load.ts";
-import type { Plan, RecoveryTarget } from "../catalogue/plan.ts";
+import type { Plan } from "../catalogue/plan.ts";
 import { contains } from "../catalogue/ranges.ts";
 import { BackupError } from "../errors.ts";
 import { manifestKey, parseBaseName, parseSpan, spanId, spanKey } from "../format/names.ts";

@@ -1,9 +1,13 @@
 import { isNoSpace, messageOf } from "@coracle/base";
 import { columns } from "@coracle/base/cli";
 import { continues } from "../catalogue/branches.ts";
-import { hasLog, type Route, routesOf } from "../catalogue/coverage.ts";
+import { runningStoreOf } from "../catalogue/choose.ts";
+import { hasLog, holesAfter, type Route, routesOf } from "../catalogue/coverage.ts";
+import { loadCatalogues } from "../catalogue/load.ts";
 import type { Base } from "../catalogue/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
+import { trialKey } from "../format/names.ts";
+import { noBytes } from "../format/objects.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
@@ -26,15 +30,38 @@ export interface VerifyResult {
   readonly checks: readonly VerifyCheck[];
 }
 
+export interface VerifyOptions extends ArchiveOptions {
+  /** Records the outcome in the destination, for the agent's metrics, if the store's newest moment is verified whole. */
+  readonly isRecorded?: boolean | undefined;
+}
+
 /**
  * Restores into scratch folders, and compares digests: each shard's base backup with its record, and the base before it
  * plus the log with the same record. Then it rebuilds the target. It rejects if it can't tell, as without the key.
  */
-export async function verifyBackups(system: BackupSystem, options: ArchiveOptions): Promise<VerifyResult> {
-  const recovery = await prepareRecovery(system, options);
+export async function verifyBackups(system: BackupSystem, options: VerifyOptions): Promise<VerifyResult> {
+  const catalogues = await loadCatalogues(options, system.name);
+  const running = runningStoreOf(catalogues, options);
+  // Nothing is replaced, so the running store need not be weighed against others.
+  const own = running?.hasData && options.toTimeMs === undefined ? running.store : undefined;
+  const recovery = await prepareRecovery(system, { ...options, store: options.store ?? own }, catalogues);
+  const result = await verify(recovery);
+  const { catalogue, isNewest } = recovery.plan;
+  const isOwn = catalogue.store === (running ?? catalogue).store;
+  if (!options.isRecorded || !isNewest || !isOwn || options.shard !== undefined) return result;
+  const key = trialKey(catalogue.root, { atMs: Date.now(), outcome: result.isOk ? "passed" : "failed" });
+  return options.destination.put(key, noBytes, options.signal).then(
+    () => result,
+    (error: unknown) => ({ ...result, text: `${result.text}\nThe outcome could not be recorded: ${messageOf(error)}` }),
+  );
+}
+
+async function verify(recovery: Recovery): Promise<VerifyResult> {
+  const { system, options } = recovery;
   const { catalogue, routes } = recovery.plan;
+  // A base backup that the agent has found lost is no longer offered.
   const checks = catalogue.unreadableBases.map(
-    ({ shard, error }): VerifyCheck => ({ shard, outcome: "failed", text: error.message }),
+    ({ shard, error, lost }): VerifyCheck => ({ shard, outcome: lost ? "skipped" : "failed", text: error.message }),
   );
   for (const text of await findUnlistedBases(recovery.plan, options))
     checks.push({ shard: null, outcome: "skipped", text });
@@ -76,6 +103,8 @@ async function checkReplay(recovery: Recovery, base: Base): Promise<VerifyCheck>
     (route) => route.base.facts.position.index < facts.position.index && route.branch && continues(route.branch, base),
   );
   if (!older) return skipped("that takes two base backups with archived entries between them");
+  if (older.branch && holesAfter(recovery.plan.catalogue.holes, older.branch, older.base).length > 0)
+    return skipped("a segment between the last two base backups is missing");
   const hasKey = await checkKey(older.base, recovery.access.identities).then(
     () => true,
     () => false,

@@ -3,7 +3,7 @@ import { backupNow, startAgent } from "../../src/archive.ts";
 import { BackupError } from "../../src/errors.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../src/units.ts";
 import { memoryDestination } from "./toy.ts";
-import { every, World } from "./world.ts";
+import { every, HOME, World } from "./world.ts";
 
 const never = () => new Promise<never>(() => undefined);
 
@@ -116,7 +116,7 @@ describe("the log", () => {
     }
   });
 
-  test("listing and resuming a long log take a handful of requests", async () => {
+  test("listing and resuming a long log take a request for each span, and none for a segment", async () => {
     const world = new World();
     const agent = world.start();
     await world.write("x".repeat(2100));
@@ -129,7 +129,9 @@ describe("the log", () => {
     world.start();
     await world.write("y");
     expect(world.keys(/-1000\.span$/)).toHaveLength(2);
-    expect(new Set(requests.filter((request) => /^(list|get) .*\/log\//.test(request))).size).toBe(1);
+    expect(new Set(requests.filter((request) => /^(list|get) .*\/log\//.test(request))).size).toBeLessThanOrEqual(
+      world.keys(/\.span$/).length,
+    );
     expect(await world.restore()).toHaveLength(2101);
   });
 });
@@ -210,8 +212,14 @@ describe("retention", () => {
   test("full copies are thinned to one a day, and the last with data stays for good", async () => {
     const world = new World();
     world.store.write("a");
+    const plain = world.store.source({ hasLog: false });
+    // The data is deleted, and the position goes on.
+    const takeBase: typeof plain.takeBase = async (...call) => ({
+      ...(await plain.takeBase(...call)),
+      position: { epoch: 1, index: 1 },
+    });
     world.start({
-      source: world.store.source({ hasLog: false }),
+      source: { ...plain, takeBase },
       schedule: every(6 * HOUR_MS),
       retentionMs: 4 * DAY_MS,
     });
@@ -277,6 +285,6 @@ test("a source that refuses to follow its previous backup keeps that one, past r
     agent.kill();
   }
   const system = { ...world.store.system, connect: async () => source };
-  await expect(backupNow(system, { destination: world.destination })).rejects.toThrow("Another chain.");
+  await expect(backupNow(system, { destination: world.destination, location: HOME })).rejects.toThrow("Another chain.");
   expect(await world.restore()).toBe("a");
 });

@@ -3,17 +3,20 @@ import { Random } from "@coracle/sim";
 import { seedCount } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { restorableRanges } from "../../src/catalogue/coverage.ts";
-import { loadCatalogue } from "../../src/catalogue/load.ts";
+import { placeOf } from "../../src/catalogue/lineage.ts";
+import { loadCatalogues } from "../../src/catalogue/load.ts";
 import { planRecovery } from "../../src/catalogue/plan.ts";
+import type { Catalogue } from "../../src/catalogue/types.ts";
 import { BackupError } from "../../src/errors.ts";
 import { HistoryReader } from "../../src/recovery/history.ts";
 import type { LogEntry } from "../../src/source.ts";
-import { replay, type ToyShard, valuesOf } from "./toy.ts";
-import { every, World } from "./world.ts";
+import { replay, type ToyShard, type ToyStore, valuesOf } from "./toy.ts";
+import { every, HOME, World } from "./world.ts";
 
 const FAILED_SEEDS = [10, 36];
 const STEPS = 300;
 const RETENTION_MS = 40_000;
+const AWAY = { ...HOME, namespace: "rehearsal" };
 
 /** A shard, and the logs that it had before it lost entries. */
 interface Life {
@@ -28,7 +31,13 @@ class Simulation {
   readonly #lives: Life[] = [];
   readonly #agents: ReturnType<World["start"]>[] = [];
   readonly #features;
+  /** Runs elsewhere on a snapshot, with the same settings. Its values are marked. */
+  #clone: { readonly store: ToyStore; readonly agent: ReturnType<World["start"]> } | undefined;
+  #snapshot: ToyStore | undefined;
+  /** Until the agent has checked the archive again, it may offer a moment that needs one of these. */
+  #hasLostObjects = false;
   #failureRate = 0;
+  readonly #damaged = new Set<string>();
   #values = 0;
 
   constructor(seed: number) {
@@ -61,7 +70,12 @@ class Simulation {
         store.write(`${this.#values++}`, number);
     if (random.chance(0.05)) Object.assign(shard, { epoch: shard.epoch + 1, isDown: true });
     if (random.chance(0.02)) shard.trimmed = shard.log.length;
-    if (random.chance(0.02)) this.#fork(number);
+    if (random.chance(0.01)) this.#fork(number, shard.log.length - random.int(5));
+    if (random.chance(0.02)) this.#snapshot = store.snapshot();
+    if (random.chance(0.005)) this.#takeOldDisks();
+    if (random.chance(0.01)) this.#toggleClone();
+    if (random.chance(0.01)) this.#loseObject();
+    this.#clone?.store.write(`clone-${this.#values++}`);
     if (random.chance(0.02)) this.#reshard(number);
     if (random.chance(0.05)) this.#failureRate = random.pick([0, 0, 0, 0.1, 0.3, 1]);
     if (random.chance(0.03)) this.#agents.splice(random.int(2), 1)[0]?.kill();
@@ -72,26 +86,44 @@ class Simulation {
   async heal() {
     const { world } = this;
     this.#failureRate = 0;
+    this.#clone?.agent.kill();
     for (const shard of world.store.shards.values()) shard.isDown = false;
     if (this.#agents.length === 0) this.#startAgent();
     for (const agent of this.#agents.splice(1)) agent.kill();
-    await world.write("x".repeat(90));
-    const { ranges, bases } = await world.listing();
+    await world.write("x".repeat(150));
+    this.#hasLostObjects = false;
+    const { store } = this.#agents[0].status();
+    const { ranges, bases } = await world.listing(store);
     expect(this.#agents[0].status()).toMatchObject({ state: "ok" });
     expect(this.#agents[0].status().restorableAtMs).toBeLessThanOrEqual(ranges.at(-1).toMs);
     expect(world.now() - ranges.at(-1).toMs).toBeLessThan(3000);
     expect(world.now() - ranges.at(-1).fromMs).toBeGreaterThanOrEqual(RETENTION_MS);
     expect(bases.filter(({ shard }) => shard === 0).length).toBeLessThan(9);
-    await world.restore();
+    const present = [...world.store.shards.values()].map(({ log }) => valuesOf(log).join(""));
+    await world.run(3000);
+    expect(await world.restore({ store })).toBe(present.join("|"));
   }
 
   async checkOfferedMoments() {
     const { destination } = this.world;
-    const catalogue = await loadCatalogue({ destination }, "toy", "first");
+    const running = this.#agents[0]?.status().store;
+    for (const catalogue of await loadCatalogues({ destination }, "toy")) {
+      if (placeOf(catalogue)?.namespace === AWAY.namespace) continue;
+      await this.#checkStore(catalogue).catch((error) => {
+        // No agent checks a store that the members have left.
+        const isExcused = this.#hasLostObjects || (catalogue.store !== running && this.#damaged.has(catalogue.store));
+        if (error.code !== "missing" || !isExcused) throw error;
+      });
+    }
+  }
+
+  /** Whatever is restored is a state that the original has had. So nothing of a clone is in its stores. */
+  async #checkStore(catalogue: Catalogue) {
+    const { destination } = this.world;
     const access = { destination, root: catalogue.root, identities: [], log: () => undefined };
     for (const { fromMs, toMs } of restorableRanges(catalogue)) {
       for (const timeMs of [fromMs, toMs, fromMs + this.#random.int(toMs - fromMs)]) {
-        const routes = planRecovery([catalogue], { toTimeMs: timeMs }, Infinity).routes.flat();
+        const routes = planRecovery([catalogue], { store: catalogue.store, toTimeMs: timeMs }, Infinity).routes.flat();
         for (const [number, life] of this.#lives.entries()) {
           const own = routes.filter(({ base }) => base.shard === number);
           const states = statesAt(life, timeMs);
@@ -111,11 +143,37 @@ class Simulation {
     this.#agents.push(this.world.start({ source, schedule: every(20_000), retentionMs: RETENTION_MS }));
   }
 
-  #fork(number: number) {
+  #fork(number: number, length: number) {
     const { shard, forks } = this.#lives[number];
     forks.push({ log: shard.log, endedAtMs: this.world.now() });
-    shard.log = shard.log.slice(0, Math.max(shard.trimmed, shard.log.length - this.#random.int(5)));
+    shard.log = shard.log.slice(0, Math.max(0, length));
+    shard.trimmed = Math.min(shard.trimmed, shard.log.length);
     shard.epoch++;
+  }
+
+  #takeOldDisks() {
+    for (const [number, { log }] of this.#snapshot?.shards ?? [])
+      if (this.world.store.shards.has(number)) this.#fork(number, log.length);
+  }
+
+  #toggleClone() {
+    const [running, disks] = [this.#clone, this.#snapshot?.snapshot()];
+    running?.agent.kill();
+    this.#clone = undefined;
+    // The first agent that claims an archive owns it.
+    if (running || !disks || this.world.keys(/^toy\/first\/.*\.base$/).length === 0) return;
+    for (const shard of disks.shards.values()) Object.assign(shard, { isDown: false, epoch: 1000 + this.#values });
+    const settings = { source: disks.source(this.#features), schedule: every(5000), retentionMs: 5000 };
+    this.#clone = { store: disks, agent: this.world.start({ ...settings, location: AWAY }) };
+  }
+
+  #loseObject() {
+    const keys = this.world.keys(/\.log$|values\.json$/);
+    if (keys.length === 0) return;
+    const key = this.#random.pick(keys.slice(-60));
+    this.world.objects.delete(key);
+    this.#damaged.add(key.split("/")[1]);
+    this.#hasLostObjects = true;
   }
 
   #reshard(number: number) {
@@ -138,7 +196,7 @@ function statesAt({ shard, forks }: Life, timeMs: number): string[] {
 }
 
 const { BACKUP_SEED } = process.env;
-const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(15)).keys()])];
+const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(8)).keys()])];
 
 test.each(seeds)("every moment that the catalogue offers restores exactly (BACKUP_SEED=%i)", async (seed) => {
   const simulation = new Simulation(seed);

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { BackupSource, BackupSystem, Destination, LogEntry, ShardHistory } from "../../src/archive.ts";
-import { BackupError } from "../../src/errors.ts";
+import { BackupError, DivergedError } from "../../src/errors.ts";
 import { chunksOf } from "../../src/format/objects.ts";
 
 export interface ToyShard {
@@ -29,6 +29,7 @@ export class ToyStore {
   id = "first";
   readonly shards = new Map<number, ToyShard>();
   loaded: unknown;
+  keys: string[] | undefined;
   /** Runs before each call is answered. */
   before: (call: string) => unknown = () => undefined;
   readonly #now: () => number;
@@ -40,6 +41,20 @@ export class ToyStore {
 
   add(shard: number) {
     this.shards.set(shard, { log: [], epoch: 1, trimmed: 0, isDown: false, createdAtMs: this.#now() });
+  }
+
+  /** The same disks, as from a volume snapshot. */
+  snapshot(): ToyStore {
+    const copy = new ToyStore(this.#now, 0);
+    copy.id = this.id;
+    for (const [number, shard] of this.shards) copy.shards.set(number, { ...shard, log: [...shard.log] });
+    return copy;
+  }
+
+  /** Starts on a snapshot's disks, with an election. */
+  startOn(disks: ToyStore, epoch: number) {
+    for (const [number, shard] of disks.shards) this.shards.set(number, { ...shard, log: [...shard.log], epoch });
+    return this;
   }
 
   shard(shard = 0) {
@@ -65,6 +80,7 @@ export class ToyStore {
       digest: valuesOf(log).join(),
       summary: `${log.length} values`,
       isEmpty: log.length === 0,
+      ...(this.keys && { holds: this.keys }),
     });
     const source: BackupSource = {
       describe: async () => {
@@ -83,8 +99,9 @@ export class ToyStore {
     if (!hasLog) return source;
     source.readLog = async (number, after) => {
       const { log, trimmed } = await reach("readLog", number);
-      if (after.index < trimmed || (log[after.index - 1]?.epoch ?? 0) !== after.epoch)
-        throw new BackupError("log-gap", `Entry ${after.index} is gone.`);
+      if (after.index < trimmed) throw new BackupError("log-gap", `Entry ${after.index} is gone.`);
+      if ((log[after.index - 1]?.epoch ?? 0) !== after.epoch)
+        throw new DivergedError(`Entry ${after.index} is another.`);
       const entries = log.slice(after.index, after.index + 3);
       const flushes = entries.filter(({ data }) => data.toString() === "FLUSHALL");
       const events = flushes.map(({ index, timeMs }) => ({ index, timeMs, text: "FLUSHALL" }));

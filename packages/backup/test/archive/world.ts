@@ -13,6 +13,8 @@ import { type Gate, memoryDestination, readRebuilt, ToyStore } from "./toy.ts";
 
 const daily = parseSchedule("0 3 * * *", 0);
 
+export const HOME = { cluster: "one", namespace: "production", installation: "toy" };
+
 export const every = (periodMs: number) => ({
   text: "test",
   periodMs,
@@ -49,6 +51,7 @@ export class World {
     let isDead = false;
     const archiver = new Archiver({
       system: "toy",
+      location: HOME,
       source: this.store.source(),
       destination: memoryDestination(this.objects, (request, run) =>
         isDead ? new Promise(() => undefined) : this.gate(request, run),
@@ -92,8 +95,8 @@ export class World {
     return [...this.objects.keys()].filter((key) => pattern.test(key));
   }
 
-  async listing() {
-    return (await listBackups("toy", { destination: this.destination, store: this.store.id })).stores[0];
+  async listing(store = this.store.id) {
+    return (await listBackups("toy", { destination: this.destination, store })).stores[0];
   }
 
   /** The values of all shards, such as "abc|x". */

@@ -8,6 +8,7 @@ import { agentName } from "../installations/labels.ts";
 import type { Manifest } from "../manifests.ts";
 import { parseImage } from "../releases.ts";
 import { type AgentSettings, annotationsOf, MOUNT_PATH } from "./settings.ts";
+import { withTrial } from "./trial.ts";
 
 export interface AgentInputs {
   readonly system: { readonly name: string };
@@ -42,7 +43,8 @@ export function agentObjects(manifests: readonly Manifest[], inputs: AgentInputs
     if (object.kind !== "Deployment" || !spec) return object;
     return { ...object, spec: { ...spec, template: podTemplate(spec.template, inputs) } };
   });
-  return [...added, ...own];
+  const schedule = settings.variables.BACKUP_TRIAL_SCHEDULE;
+  return [...added, ...(schedule ? withTrial(own, schedule) : own)];
 }
 
 /** Pod Security forbids `hostPath` in a pod, but not in a PV. */

@@ -9,7 +9,7 @@ import type { PersistentVolume } from "kubernetes-types/core/v1.js";
 import { applyAll, dryRun } from "../apply.ts";
 import { itemName, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
-import type { ClusterRef } from "../hints.ts";
+import { type ClusterRef, quoted } from "../hints.ts";
 import { agentName } from "../installations/labels.ts";
 import { renameManifest } from "../installations/rename.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
@@ -21,7 +21,10 @@ import { withoutOthers } from "../ownership.ts";
 import { resourceFinder } from "../resources.ts";
 import { type Agent, findAgent } from "./agent.ts";
 import { agentObjects, FOLDER_LABEL } from "./agent-objects.ts";
+import { cronJobs } from "./jobs.ts";
+import type { AgentSettings } from "./settings.ts";
 import type { Setup, SetupFlags } from "./setup.ts";
+import { trialName } from "./trial.ts";
 
 const volumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 const claims = resources.persistentVolumeClaims;
@@ -54,12 +57,32 @@ export async function planAgent(
   const { settings, credentials } = setup;
   if (settings.claim && !(await kube.get(claims, settings.claim, { namespace }).catch(ignoring("not-found"))))
     throw usageError(`Namespace ${namespace} has no PVC ${settings.claim}. Create it first. Nothing was changed.`);
+  await checkTrialKey(deployment, settings, flags?.backupKey);
   const secret = { data: credentials ? inBase64(credentials) : (stored?.data ?? {}), isNew: credentials !== undefined };
   const members = ofKind(deployment, "StatefulSet").flatMap(({ object }) => podSpecOf(object)?.containers ?? []);
   const objects = agentObjects(await manifestsOf(deployment), { system, namespace, settings, secret, members });
   const own = await planOnly(deployment, objects);
   if (await kube.get(resources.namespaces, namespace).catch(ignoring("not-found", "forbidden"))) await dryRun(own);
   return { ...setup, deployment, own, former };
+}
+
+/** A private key gets into the cluster only by the operator's own hand. */
+async function checkTrialKey(deployment: SystemDeployment, { variables }: AgentSettings, file = "FILE"): Promise<void> {
+  if (!variables.BACKUP_TRIAL_SCHEDULE || !variables.BACKUP_RECIPIENTS) return;
+  const [name, namespace] = [trialName(agentName(deployment.system)), namespaceOf(deployment)];
+  if (await deployment.kube.get(resources.secrets, name, { namespace }).catch(ignoring("not-found"))) return;
+  throw usageError(
+    "A trial restore of encrypted backups needs a private key, and whoever can read its Secret can read the backups. " +
+      "Nothing was changed. Run coracle up with --backup-trial off, which also creates the namespace and a new key. Then, if you accept that:\n" +
+      `  kubectl create secret generic ${name} -n ${namespace} --from-file=key=${quoted(file)}`,
+  );
+}
+
+async function removeTrial({ deployment, settings }: Agent): Promise<void> {
+  if (!settings.variables.BACKUP_TRIAL_SCHEDULE) return;
+  await deployment.kube
+    .delete(cronJobs, agentName(deployment.system), { namespace: namespaceOf(deployment), propagation: "Background" })
+    .catch(ignoring("not-found"));
 }
 
 const podSpecOf = (workload: Manifest) => (workload as Deployment).spec?.template.spec;
@@ -124,6 +147,7 @@ export async function applyAgent(plan: AgentPlan, report: (name: string) => void
     if (volume?.status?.phase === "Released")
       await own.kube.replace(volumes, { ...volume, spec: { ...(object as PersistentVolume).spec } });
   }
+  if (former && !settings.variables.BACKUP_TRIAL_SCHEDULE) await removeTrial(former);
   await applyAll(own, report);
   if (former?.settings.folder !== settings.folder)
     await removeFolderVolumes(deployment, ofKind(own, "PersistentVolume")[0]?.object.metadata.name);
@@ -132,7 +156,9 @@ export async function applyAgent(plan: AgentPlan, report: (name: string) => void
 /** Resolves with the names of the agent's objects. With `keepsSettings`, the next `up` brings it back. */
 export async function removeAgent(deployment: SystemDeployment, { keepsSettings = false } = {}): Promise<string[]> {
   const { kube, system } = deployment;
-  if (!(await findAgent(deployment).catch(ignoring("forbidden")))) return [];
+  const agent = await findAgent(deployment).catch(ignoring("forbidden"));
+  if (!agent) return [];
+  await removeTrial(agent);
   const namespace = namespaceOf(deployment);
   const settings = ["Secret", "ConfigMap"].map((kind) => ({
     apiVersion: "v1",

@@ -12,6 +12,7 @@ import {
 } from "@coracle/backup/archive";
 import { defined } from "@coracle/base";
 import { type CliError, usageError } from "../errors.ts";
+import { quoted } from "../hints.ts";
 import type { System } from "../systems.ts";
 import { backupSystemOf, readKeyFile } from "./archive.ts";
 import { type AgentSettings, HOST_NAME, MOUNT_URL, urlOf } from "./settings.ts";
@@ -22,6 +23,7 @@ export interface SetupFlags {
   readonly backupSchedule?: string;
   readonly backupRetention?: string;
   readonly backupClaim?: string;
+  readonly backupTrial?: string;
 }
 
 export interface SetupFacts {
@@ -46,7 +48,8 @@ const LOOPBACK_ENDPOINT = /(?<=[?&]endpoint=https?(?::\/\/|%3A%2F%2F))(?:127\.0\
 const refusal = (reason: string): CliError => usageError(`${reason} Nothing was changed.`);
 
 export async function checkSetup(system: System, flags: SetupFlags, facts: SetupFacts): Promise<Setup> {
-  const { backupTo, backupKey, backupSchedule, backupRetention, backupClaim } = flags;
+  const { backupTo, backupKey, backupSchedule, backupRetention, backupClaim, backupTrial } = flags;
+  if (backupTrial !== undefined && backupTrial !== "off") checkSchedule(backupTrial);
   if (backupSchedule !== undefined) checkSchedule(backupSchedule);
   if (backupRetention !== undefined) parseRetention(backupRetention);
   if (backupClaim !== undefined && !backupTo?.startsWith("file:"))
@@ -54,13 +57,14 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
   const destination = backupTo === undefined ? undefined : destinationOf(backupTo, backupClaim, facts);
   const base = destination?.settings ?? facts.installed;
   if (!base) throw refusal(`${system.name} has no destination for backups yet. Name one with --backup-to URL.`);
-  const key = backupKey === undefined ? undefined : await keyIn(backupKey);
+  const key = backupKey === undefined ? undefined : await keyIn(backupKey, facts.installed);
   const variables: Record<string, string> = {
     ...facts.installed?.variables,
     ...base.variables,
     ...defined({
       BACKUP_SCHEDULE: backupSchedule,
       BACKUP_RETENTION: backupRetention,
+      BACKUP_TRIAL_SCHEDULE: backupTrial === "off" ? "" : backupTrial,
       BACKUP_RECIPIENTS: key?.recipients.join("\n"),
     }),
   };
@@ -115,8 +119,17 @@ function credentialsIn({ env, hasSecret, clusterDir }: SetupFacts): Setup["crede
   return undefined;
 }
 
-async function keyIn(file: string): Promise<Pick<Setup, "newKey"> & { recipients: readonly string[] }> {
+async function keyIn(
+  file: string,
+  installed: AgentSettings | undefined,
+): Promise<Pick<Setup, "newKey"> & { recipients: readonly string[] }> {
   const existing = await readKeyFile(file);
+  const inUse = installed?.variables.BACKUP_RECIPIENTS?.match(/[^\s,]+/g);
+  // A key that is made in passing, as in a pipeline's workspace, is lost, and all later backups with it.
+  if (existing === undefined && inUse)
+    throw refusal(
+      `The backup key ${file} does not exist, and the backups are encrypted for ${inUse.join(" and ")}. To keep that key, leave out --backup-key. To change it, run age-keygen -o ${quoted(file)} first.`,
+    );
   const text = existing ?? (await generateKeyFile());
   return { recipients: await parseRecipients(text, file), newKey: existing === undefined ? { file, text } : undefined };
 }

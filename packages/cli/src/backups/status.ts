@@ -10,15 +10,26 @@ export type BackupStatus =
   /** No destination is set. `inClusterAgeMs` is the age of the last backup that the system's CronJob took. */
   | { readonly state: "none"; readonly inClusterAgeMs?: number; readonly isChart?: true }
   | { readonly state: "unknown"; readonly problem: string }
-  | { readonly state: "pending"; readonly url: string; readonly problem?: string }
-  | {
+  | (Report & { readonly state: "pending" })
+  | (Report & {
       readonly state: "restorable";
-      readonly url: string;
       /** The newest restorable moment, in RFC 3339. Its age is measured in the cluster. */
       readonly restorableAt: string;
       readonly ageMs: number;
-      readonly problem?: string;
-    };
+    });
+
+interface Report {
+  readonly url: string;
+  readonly problem?: string;
+  /** The public keys of the newest backups, and those that only older ones have. */
+  readonly keys?: { readonly present: readonly string[]; readonly former: readonly string[] };
+  /** Of the last trial restore that has passed. */
+  readonly trialAgeMs?: number;
+  readonly warnings?: readonly string[];
+}
+
+/** For this long, `status` names an object that the archive has lost. */
+const LOSS_SHOWN_MS = 86_400_000;
 
 /** Undefined for a system that can't have an agent. Never rejects. */
 export async function backupStatusOf(deployment: SystemDeployment): Promise<BackupStatus | undefined> {
@@ -31,8 +42,18 @@ export async function backupStatusOf(deployment: SystemDeployment): Promise<Back
   }
 }
 
-export function statusFrom({ url, nowMs, restorableAtMs, lastError }: AgentStatus): BackupStatus {
-  const common = { url, ...(lastError && { problem: lastError.message }) };
+export function statusFrom(status: AgentStatus): BackupStatus {
+  const { url, nowMs, restorableAtMs, lastError, lastLoss, findings, recipients: present = [] } = status;
+  const former = findings?.recipients.filter((key) => !present.includes(key)) ?? [];
+  const loss = lastLoss && nowMs - lastLoss.atMs < LOSS_SHOWN_MS ? [lastLoss.message] : [];
+  const warnings = [...(findings?.warnings ?? []), ...loss];
+  const common = {
+    url,
+    ...(lastError && { problem: lastError.message }),
+    ...(present.length + former.length > 0 && { keys: { present, former } }),
+    ...(findings?.trialAtMs && { trialAgeMs: Math.max(0, nowMs - findings.trialAtMs) }),
+    ...(warnings.length > 0 && { warnings }),
+  };
   if (restorableAtMs === null) return { state: "pending", ...common };
   const restorableAt = new Date(restorableAtMs).toISOString();
   return { state: "restorable", restorableAt, ageMs: Math.max(0, nowMs - restorableAtMs), ...common };
@@ -63,5 +84,13 @@ export function backupLines(status: BackupStatus): string[] {
   }
   // An agent that can't read the destination does not know what an earlier one wrote.
   const reach = status.state === "pending" ? "none confirmed yet" : `restorable up to ${ageText(status.ageMs)} ago`;
-  return [`Backups: ${reach}, in ${status.url}`, ...(status.problem ? [`  The agent fails: ${status.problem}`] : [])];
+  const { problem, keys, trialAgeMs, warnings = [] } = status;
+  const details = [
+    problem && `The agent fails: ${problem}`,
+    ...warnings.map((warning) => `Warning: ${warning}`),
+    keys?.present.length && `A restore needs the private key of ${keys.present.join(" or ")}`,
+    keys?.former.length && `Older backups need that of ${keys.former.join(" or ")}`,
+    trialAgeMs !== undefined && `A trial restore passed ${ageText(trialAgeMs)} ago`,
+  ];
+  return [`Backups: ${reach}, in ${status.url}`, ...details.flatMap((line) => (line ? `  ${line}` : []))];
 }

@@ -8,7 +8,7 @@ const timeout: CommandOption = {
 };
 const store: CommandOption = {
   flags: "--store <id>",
-  description: "which store's backups, if the destination has several",
+  description: "whose backups, if not those of the running store and its ancestors",
 };
 const backupKey: CommandOption = { flags: "--backup-key <file>", description: "the private key of encrypted backups" };
 
@@ -29,10 +29,11 @@ export const upCommand: CommandDefinition = {
     },
     {
       flags: "--backup-key <file>",
-      description: "encrypt backups with this age key, which is created if it is missing",
+      description: "encrypt backups with this age key, which is created if there is none yet",
     },
     { flags: "--backup-schedule <cron>", description: "when to take base backups, in UTC" },
     { flags: "--backup-retention <age>", description: "how far back a restore can go, such as 30d" },
+    { flags: "--backup-trial <cron>", description: "when to make a trial restore, in UTC; off ends that" },
     {
       flags: "--backup-claim <pvc>",
       description: "with file://, the PVC to mount at that path instead of a local folder",

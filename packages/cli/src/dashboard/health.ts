@@ -28,7 +28,7 @@ export function backupHealthOf(status: BackupStatus): Health {
   const text = backupLines(status)
     .map((line) => line.trim())
     .join(". ");
-  if ("problem" in status) return { state: "ill", text };
+  if ("problem" in status || "warnings" in status) return { state: "ill", text };
   return { state: status.state === "restorable" ? "well" : "waiting", text };
 }
 

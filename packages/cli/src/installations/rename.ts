@@ -14,6 +14,8 @@ const NAME_FIELDS = new Set([
   "claimName",
   "resourceNames",
 ]);
+/** Kubernetes puts this ConfigMap into every namespace. */
+const CLUSTER_CA = "kube-root-ca.crt";
 /** The fields whose `name` is that of an object, and not of a container, port or volume. */
 const REFERENCES = /^(configMap|secret|service|subjects|\w+Ref)$/;
 
@@ -23,7 +25,7 @@ export function renameManifest(installation: Installation, object: Manifest): Ma
     if (typeof value === "object" && value !== null)
       return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, rename(each, key, field)])) as T;
     const isName = NAME_FIELDS.has(field) || (field === "name" && REFERENCES.test(parent));
-    return typeof value === "string" && isName ? (nameIn(installation, value) as T) : value;
+    return typeof value === "string" && isName && value !== CLUSTER_CA ? (nameIn(installation, value) as T) : value;
   };
   if (object.kind === "Namespace") return object;
   const renamed = rename(object, "", "");

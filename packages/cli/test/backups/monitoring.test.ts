@@ -10,7 +10,7 @@ const read = (path: string): string => readFileSync(join(root, path), "utf8");
 
 it.each(await systemNames())("alerts and panels of %s name its agent's series", async (system) => {
   const { metrics } = await createHealth({ defaultMetrics: false });
-  await registerMetrics(metrics, () => ({ system }), { gaps: 0, uploadedBytes: 0, failures: {} }, 1);
+  await registerMetrics(metrics, () => ({ system }), { gaps: 0, losses: 0, uploadedBytes: 0, failures: {} }, 1);
   (await registerFirstLoadMetric(metrics, system))(false);
   const exported = await metrics.metrics();
   const files = ["alerts.yaml", "dashboard.json"].map((name) => read(`systems/${system}/monitoring/${name}`));

@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { generateKeyFile } from "@coracle/backup/archive";
 import { describe, expect, it } from "vitest";
 import { restoreRequestOf } from "../../src/backups/restore-request.ts";
 import { urlOf } from "../../src/backups/settings.ts";
@@ -62,6 +63,14 @@ describe("up", () => {
     [{ backupTo: "file:///a", backupKey: "AGE-SECRET-KEY-1X" }, {}, /not the key itself/],
     [{ backupRetention: "7d" }, {}, /no destination/],
   ])("refuses %o with %o", (flags, facts, message) => expect(setup(flags, facts)).rejects.toThrow(message));
+
+  it("never replaces the installed key by one that it makes up", async () => {
+    const backupKey = join(tempDir(), "key");
+    const { settings: installed } = await setup({ backupTo: "file:///a", backupKey });
+    await expect(setup({ backupKey }, { installed })).rejects.toThrow(installed.variables.BACKUP_RECIPIENTS);
+    writeFileSync(backupKey, await generateKeyFile());
+    expect((await setup({ backupKey }, { installed })).settings).not.toEqual(installed);
+  });
 
   it("keeps the settings that are not given, and gives the agent only the public key", async () => {
     const backupKey = join(tempDir(), "key");

@@ -10,6 +10,16 @@ it.each([
     "ill",
     "Backups: restorable up to 10 min ago, in s3://b. The agent fails: Full.",
   ],
+  [
+    { restorableAtMs: 598_000, recipients: ["age1b"], findings: { recipients: ["age1a", "age1b"], warnings: [] } },
+    "well",
+    "Backups: restorable up to 2 s ago, in s3://b. A restore needs the private key of age1b. Older backups need that of age1a",
+  ],
+  [
+    { restorableAtMs: 598_000, lastLoss: { atMs: 1, message: "It is missing." } },
+    "ill",
+    "Backups: restorable up to 2 s ago, in s3://b. Warning: It is missing.",
+  ],
 ])("an agent that reports %o is shown as %s", (report, state, text) => {
   expect(backupHealthOf(statusFrom({ url: "s3://b", nowMs: 600_000, ...report }))).toEqual({ state, text });
 });

@@ -9,6 +9,8 @@ import { BackupError } from "@coracle/backup";
 import { parseCheckedJson } from "@coracle/base/integrity";
 import { readText } from "@coracle/base/text";
 import { type ChainStream, type ChainTip, readChain } from "../copies/chain-stream.ts";
+import { blockHash, decodeBlock } from "../primitives/block.ts";
+import { hashText } from "../primitives/hash.ts";
 import type { WalletRecord } from "../wallet/file/document.ts";
 import { decodeWallets } from "../wallet/file/format.ts";
 import { areAnswersDamaged } from "../web/idempotency.ts";
@@ -64,6 +66,16 @@ export const checkBlocks = (folder: string, scratch: string, log: (line: string)
     log(`validating ${copy.tip.height} blocks`);
     await checkChain(copy, scratch, log);
     return copy.tip;
+  });
+
+/** The hashes of the chain's blocks at these heights. The genesis is not in the file. */
+export const hashesAt = (folder: string, heights: readonly number[]): Promise<ReadonlyMap<number, string>> =>
+  withChain(folder, async ({ blocks }) => {
+    const hashes = new Map<number, string>();
+    let height = 0;
+    for await (const bytes of blocks)
+      if (heights.includes(++height)) hashes.set(height, hashText(blockHash(decodeBlock(bytes).header)));
+    return hashes;
   });
 
 export function walletsText({ volumes, skipped }: Pick<Backup, "volumes" | "skipped">): string {

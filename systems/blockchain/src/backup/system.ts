@@ -1,11 +1,12 @@
 /** blockchain's scheduled backups. */
 import { tmpdir } from "node:os";
-import type { BackupContext } from "@coracle/backup";
-import { type BackupSystem, folderBackupSystem } from "@coracle/backup/archive";
+import { type BackupContext, DivergedError } from "@coracle/backup";
+import { type BackupSystem, type BaseFacts, fingerprintOf, folderBackupSystem } from "@coracle/backup/archive";
 import { nameOf } from "@coracle/kube";
 import { BlockchainError } from "../errors.ts";
 import { ownName } from "../names.ts";
-import { checkBlocks, readBackup, walletsText } from "./folder.ts";
+import type { WalletRecord } from "../wallet/file/document.ts";
+import { checkBlocks, hashesAt, readBackup, walletsText } from "./folder.ts";
 import { findMembers, isWalletClaim, usedClaims } from "./members.ts";
 import { save } from "./save.ts";
 
@@ -14,12 +15,35 @@ export const backupSystem: BackupSystem = folderBackupSystem({
   hasPrivateKeys: true,
   save,
   identify,
-  async check(folder, log) {
-    const wallets = walletsText(await readBackup(folder));
-    const { height, hash } = await checkBlocks(folder, tmpdir(), log);
-    return { height, digest: hash, summary: `block ${height}, ${wallets}` };
-  },
+  check: checkBackup,
 });
+
+/** A reorg that replaces more blocks than this counts as another chain. */
+const REORG_DEPTH = 6;
+
+/** Nodes on empty or old disks mine another chain from the same genesis. Its backups must not displace the real one's. */
+export async function checkBackup(folder: string, log: (line: string) => void, previous?: BaseFacts) {
+  const backup = await readBackup(folder);
+  const { height, hash } = await checkBlocks(folder, tmpdir(), log);
+  const anchorHeight = Math.max(0, height - REORG_DEPTH);
+  const former = previous?.anchor;
+  const hashes = await hashesAt(folder, [anchorHeight, former?.height ?? 0]);
+  if (former && hashes.get(former.height) !== former.hash)
+    throw new DivergedError(`The chain, at block ${height}, lacks block ${former.height} of its last backup.`);
+  const anchorHash = hashes.get(anchorHeight);
+  return {
+    height,
+    digest: hash,
+    summary: `block ${height}, ${walletsText(backup)}`,
+    holds: backup.volumes.flatMap(({ wallets }) => wallets.flatMap(keysOf)).map(fingerprintOf),
+    ...(anchorHash && { anchor: { height: anchorHeight, hash: anchorHash } }),
+  };
+}
+
+/** The public side of a wallet's keys, which a new passphrase does not change. */
+function keysOf({ secret, fingerprint, descriptors = [] }: WalletRecord): string[] {
+  return secret ? [...(fingerprint ? [fingerprint] : []), ...descriptors.map(({ descriptor }) => descriptor)] : [];
+}
 
 /**
  * All installations have the same genesis, so this goes by the volume with the users' wallets. If that is lost, a new

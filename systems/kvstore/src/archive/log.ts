@@ -1,5 +1,5 @@
 /** Reads a shard's log from its primary, and checks that it continues what is archived. */
-import { BackupError } from "@coracle/backup";
+import { BackupError, DivergedError } from "@coracle/backup";
 import type { LogEntry, Position } from "@coracle/backup/archive";
 import type { Client } from "../client/client.ts";
 import { MAX_BATCH_BYTES, unpackEntries } from "../server/commands/archive.ts";
@@ -56,7 +56,6 @@ export async function checkWrittenBy(client: Client, position: Position, timeMs:
 }
 
 const forked = ({ index }: Position): BackupError =>
-  new BackupError(
-    "log-gap",
+  new DivergedError(
     `The primary has another entry ${index} than the archive, as after a failover in async mode or a change of disks.`,
   );

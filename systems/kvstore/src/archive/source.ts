@@ -1,5 +1,5 @@
 /** A running kvstore, as the backup agent sees it: base backups come from replicas, and the log from primaries. */
-import { isBackupError } from "@coracle/backup";
+import { BackupError, DivergedError, isBackupError, isDiverged } from "@coracle/backup";
 import type { BackupSource, BaseFacts, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
 import { positionIn } from "../cli/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
@@ -11,6 +11,7 @@ import { CLOCK_TOLERANCE_MS, checkWrittenBy, readAfter } from "./log.ts";
 import { type Member, Members, type Seed } from "./members.ts";
 import { WatchedMember } from "./watched-member.ts";
 
+type LogPosition = Position & { readonly timeMs?: number | undefined };
 type WriteFile = Parameters<BackupSource["takeBase"]>[1];
 
 /** Before its first byte, a member writes all its changes to the data file. */
@@ -32,6 +33,8 @@ export class KvSource implements BackupSource {
   readonly #cursors = new Map<number, Cursor>();
   /** The members whose last base backup has failed. The next attempt takes another. */
   readonly #failed = new Set<string>();
+  /** The lost shards whose log has been read again. */
+  readonly #restored = new Set<number>();
   #store: string | undefined;
 
   constructor(seed: Seed) {
@@ -63,11 +66,24 @@ export class KvSource implements BackupSource {
     }
   }
 
-  readLog(
-    shard: number,
-    after: Position & { readonly timeMs?: number | undefined },
-    signal: AbortSignal,
-  ): Promise<LogBatch> {
+  async readLog(shard: number, after: LogPosition, signal: AbortSignal): Promise<LogBatch> {
+    const isBeingRestored = () => this.#members.lostShards.has(shard) && !this.#restored.has(shard);
+    try {
+      const batch = await this.#readLog(shard, after, signal);
+      if (isBeingRestored()) this.#restored.add(shard);
+      return batch;
+    } catch (cause) {
+      if (!isBackupError(cause, "log-gap")) throw cause;
+      // A shard that had lost its data answers again only after a restore. Its new log belongs to the same store.
+      if (isBeingRestored()) throw new BackupError("log-gap", cause.message, { cause });
+      if (isDiverged(cause)) throw cause;
+      const { index } = await this.logEnd(shard, signal);
+      if (index >= after.index) throw cause;
+      throw new DivergedError(`The primary's log ends at entry ${index}, but the archive has entry ${after.index}.`);
+    }
+  }
+
+  #readLog(shard: number, after: LogPosition, signal: AbortSignal): Promise<LogBatch> {
     return this.#members.onPrimary(this.#store, shard, signal, async (client) => {
       const last = this.#cursors.get(shard);
       const cursor = last?.index === after.index ? last : undefined;

@@ -56,13 +56,20 @@ async function load(
   return { ...result, file: basename(result.file) };
 }
 
-/** Finds the store as the other commands of `kvstore` do. */
-export const backupSystem: BackupSystem = backupSystemAt(() => {
-  const { env } = process;
-  return {
-    host: env.KVSTORE_HOST ?? "127.0.0.1",
-    port: Number(env.KVSTORE_PORT ?? 5555),
-    password: passwordsOf(env.KVSTORE_PASSWORD, env.KVSTORE_PASSWORDS_FILE)()[0],
-    tls: tlsTargetOf({}, env),
-  };
+const endpointIn = (env: NodeJS.ProcessEnv) => ({
+  host: env.KVSTORE_HOST ?? "127.0.0.1",
+  port: Number(env.KVSTORE_PORT ?? 5555),
 });
+
+/** Finds the store as the other commands of `kvstore` do. */
+export const backupSystem: BackupSystem = {
+  ...backupSystemAt(() => {
+    const { env } = process;
+    const password = passwordsOf(env.KVSTORE_PASSWORD, env.KVSTORE_PASSWORDS_FILE)()[0];
+    return { ...endpointIn(env), password, tls: tlsTargetOf({}, env) };
+  }),
+  address() {
+    const { host, port } = endpointIn(process.env);
+    return `${host === "localhost" ? "127.0.0.1" : host}:${port}`;
+  },
+};

@@ -1,7 +1,7 @@
 /** mezo's scheduled backups. */
-import { type BackupSystem, type BaseFacts, folderBackupSystem } from "@coracle/backup/archive";
+import { DivergedError } from "@coracle/backup";
+import { type BackupSystem, type BaseFacts, fingerprintOf, folderBackupSystem } from "@coracle/backup/archive";
 import { toHex } from "@coracle/evm";
-import { MezoError } from "../errors.ts";
 import { consensusStartOf } from "../genesis/consensus-start.ts";
 import { GENESIS, readConfigMap } from "./context.ts";
 import { checkChain, genesisAmong, readSavedObjects } from "./folder.ts";
@@ -25,7 +25,7 @@ export const backupSystem: BackupSystem = folderBackupSystem({
  * revision. If that block's header is pruned, only the height can be compared.
  */
 export async function checkBackup(folder: string, previous?: BaseFacts) {
-  const { configMaps, secrets } = await readSavedObjects(folder);
+  const { configMaps, secrets, spareSecrets = [] } = await readSavedObjects(folder);
   const start = consensusStartOf(genesisAmong(configMaps));
   let hasOtherBlock = false;
   const { height, hash } = await checkChain(folder, configMaps, (block) => {
@@ -36,10 +36,16 @@ export async function checkBackup(folder: string, previous?: BaseFacts) {
     const isRestored = start.revision > epoch && height >= start.height - 1;
     const isContinued = start.revision === epoch && height >= index && !hasOtherBlock;
     if (!isRestored && !isContinued)
-      throw new MezoError(
-        "invalid",
-        `The chain, at block ${height}, does not continue its last backup, of block ${index}, so it is not backed up. The earlier backups are kept. If the validators have lost their disks, stop the sidecar and restore: see docs/guides/mezo-disaster-recovery.md.`,
+      throw new DivergedError(
+        `The chain, at block ${height}, does not continue its last backup, of block ${index}. If the validators have lost their disks, stop the sidecar and restore: see docs/guides/mezo-disaster-recovery.md.`,
       );
   }
-  return { epoch: start.revision, height, digest: hash, summary: `block ${height}, ${secrets.length} keystores` };
+  const holds = [...secrets, ...spareSecrets].map(({ data = {} }) => fingerprintOf(Object.values(data).sort().join()));
+  return {
+    epoch: start.revision,
+    height,
+    digest: hash,
+    summary: `block ${height}, ${secrets.length} keystores`,
+    holds,
+  };
 }

@@ -36,7 +36,7 @@ async function backUp({ height, seconds = 1n, genesis = first, keepFrom = undefi
 it.each([
   ["whole", undefined],
   ["pruned", (head) => head],
-])("a %s chain that began anew is not backed up, even once it is longer", async (_, keepFrom) => {
+])("a %s chain that began anew is told from the former one, even once it is longer", async (_, keepFrom) => {
   const previous = await backUp({ height: 2 });
   for (const height of [1, 2, 5])
     await expect(backUp({ height, seconds: 2n, keepFrom }, previous)).rejects.toThrow(REFUSAL);

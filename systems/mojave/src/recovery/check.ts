@@ -21,12 +21,14 @@ export interface CheckedBackup {
   readonly records: Records;
 }
 
+type OnBlock = Parameters<typeof verifyCopy>[2];
+
 const KEPT_NAMES: readonly string[] = [...BITCOIN_RECORDS, recordNames.key, recordNames.nextKey];
 const KEPT_PREFIXES = ["later-key/", "batch/", "payout/"];
 const KEPT_PER_PREFIX = 100;
 
 /** Rejects with what is wrong. Whether the backup has the cluster's genesis is for its sequencers to say. */
-export async function checkBackup(file: string): Promise<CheckedBackup> {
+export async function checkBackup(file: string, onBlock?: OnBlock): Promise<CheckedBackup> {
   const input = createReadStream(file);
   try {
     const snapshot = await readSnapshot((await readHead(input)).rest);
@@ -39,7 +41,7 @@ export async function checkBackup(file: string): Promise<CheckedBackup> {
           kept.set(name, Uint8Array.from(value));
       dropOldest(kept);
     }
-    const { number, hash } = await verifyCopy(snapshot.chain());
+    const { number, hash } = await verifyCopy(snapshot.chain(), undefined, onBlock);
     return { height: Number(number), hash: toHex(hash), records: excerptOf(kept) };
   } finally {
     input.destroy();
@@ -59,13 +61,13 @@ export interface OpenedBackup extends CheckedBackup {
 }
 
 /** Checks a backup's folder, or a single file such as `mojave-sequencer backup` writes. Rejects with `invalid`. */
-export async function openBackup(path: string, log: (line: string) => void): Promise<OpenedBackup> {
+export async function openBackup(path: string, log: (line: string) => void, onBlock?: OnBlock): Promise<OpenedBackup> {
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory();
   const file = isFolder ? join(path, ROLLUP_FILE) : path;
   const custody = isFolder ? await savedCustody(path) : undefined;
   log("checking the backup");
   try {
-    return { ...(await checkBackup(file)), file, custody };
+    return { ...(await checkBackup(file, onBlock)), file, custody };
   } catch (cause) {
     const reason = messageOf(cause).replace(/\.?$/, ".");
     throw new MojaveError("invalid", `${file} can't be restored: ${reason} Nothing was changed.`, { cause });

@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { BackupError } from "@coracle/backup";
+import { BackupError, DivergedError } from "@coracle/backup";
 import type { BackupSource, BaseFacts, Chunks, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
 import type { MemberState } from "@coracle/backup/member";
 import { open, readResponse, requestJson, sendRequest, type Target } from "../cli/client.ts";
@@ -120,7 +120,11 @@ async function readPage(target: Target, route: string, cluster: string, after: P
 }
 
 function throwBackupError(cause: unknown): never {
-  throw systemCode(cause) === "log-gap" ? new BackupError("log-gap", messageOf(cause), { cause }) : cause;
+  if (systemCode(cause) !== "log-gap") throw cause;
+  const message = messageOf(cause);
+  // Members have one code for both, and say in words whether they have only trimmed the entry.
+  if (message.includes("is not part of this cluster's history")) throw new DivergedError(message, { cause });
+  throw new BackupError("log-gap", message, { cause });
 }
 
 function positionIn(expectedId: string, { clusterId, term, index }: LogEnd): Position {

@@ -23,6 +23,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
   name: "whitewater",
   hasPrivateKeys: false,
+  address: () => (env.WHITEWATER_ENDPOINTS ?? "").split(",").sort().join(),
   connect: async ({ scratch }) => new ClusterSource(new Members(env), scratch),
   digest: async (context, history) => digestSnapshot((await replay(context, history)).backup()),
 

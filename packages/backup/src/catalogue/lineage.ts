@@ -1,0 +1,70 @@
+/** How the stores of a destination are related: where each ran, what it descends from, and which one runs here. */
+import { isSamePlace, type Location } from "../location.ts";
+import { hasLog, onPresentClock } from "./coverage.ts";
+import type { Catalogue, Parent } from "./types.ts";
+
+/** The moments of one store that belong to a history. */
+export interface Ancestor {
+  readonly catalogue: Catalogue;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** Between the members' clock and the agent's. */
+const SKEW_MS = 5000;
+
+export const placeOf = ({ owners }: Catalogue): Location | undefined => owners.at(-1)?.location;
+export const claimedAtMs = ({ owners }: Catalogue): number => owners.at(-1)?.atMs ?? 0;
+export const firstSeenMs = ({ bases }: Catalogue): number => bases[0]?.facts.timeMs ?? Infinity;
+export const lastRestore = ({ parents }: Catalogue): Parent | undefined =>
+  parents.findLast(({ reason }) => reason === "restore");
+
+/** The last sign of life, whether or not that moment can be restored. */
+export function lastSeenMs(catalogue: Catalogue): number {
+  const { bases, branches } = onPresentClock(catalogue);
+  return Math.max(bases.at(-1)?.facts.timeMs ?? 0, branches.at(-1)?.tip.untilMs ?? 0);
+}
+
+/** Whether the store has archived data after this moment, and not only heartbeats. */
+export function isWrittenAfter(catalogue: Catalogue, timeMs: number): boolean {
+  if (!hasLog(catalogue) || timeMs < firstSeenMs(catalogue)) return catalogue.hasData && lastSeenMs(catalogue) > timeMs;
+  return catalogue.branches.some(({ tip }) => tip.writtenMs > timeMs);
+}
+
+/** Whether the store's newest backups are from before a restore, so that the members need not continue them. */
+export const isRestoredSinceBackup = (catalogue: Catalogue): boolean =>
+  !hasLog(catalogue) && (lastRestore(catalogue)?.atMs ?? -1) >= lastSeenMs(catalogue);
+
+/** The store that an agent here has claimed last. Undefined if another that claims this place has lived since. */
+export function storeRunningAt(
+  catalogues: readonly Catalogue[],
+  location: Location | undefined,
+): Catalogue | undefined {
+  const [last, ...others] = catalogues
+    .filter((catalogue) => isSamePlace(placeOf(catalogue), location))
+    .sort((a, b) => claimedAtMs(b) - claimedAtMs(a));
+  return last && others.every((other) => lastSeenMs(other) <= claimedAtMs(last) + SKEW_MS) ? last : undefined;
+}
+
+/**
+ * The store and its ancestors, each only up to the fork. The history that it has now comes first; what a restore has
+ * replaced comes after that. `followed` has the records that were taken already, since a store may restore itself.
+ */
+export function lineageOf(
+  catalogues: readonly Catalogue[],
+  catalogue: Catalogue,
+  untilMs = Infinity,
+  followed = new Set<Parent>(),
+): Ancestor[] {
+  const applies = (each: Parent) => !followed.has(each) && (each.reason !== "restore" || each.atMs <= untilMs);
+  const record = catalogue.parents.findLast(applies);
+  if (!record) return [{ catalogue, fromMs: 0, untilMs }];
+  followed.add(record);
+  const parent = catalogues.find(({ store }) => store === record.store);
+  const replacesAll = record.reason === "restore" && record.shard === undefined;
+  return [
+    { catalogue, fromMs: replacesAll ? record.atMs : 0, untilMs },
+    ...(parent ? lineageOf(catalogues, parent, record.untilMs, followed) : []),
+    ...lineageOf(catalogues, catalogue, untilMs, followed),
+  ];
+}

@@ -1,0 +1,54 @@
+/** Where a store runs. None of it is on the disks or in the settings, which a copy of the store would share. */
+import { createHash } from "node:crypto";
+import { hostname } from "node:os";
+import { defined } from "@coracle/base";
+import { INSTALLATION_VARIABLE } from "@coracle/kube";
+import { compareWithWitness } from "@coracle/pod";
+import type { BackupSystem } from "./source.ts";
+
+export interface Location {
+  /** A fingerprint of the cluster's CA. The manifests of 0.2.0 supply neither this nor the namespace. */
+  readonly cluster?: string;
+  readonly namespace?: string;
+  readonly installation?: string;
+  /** Outside Kubernetes: the agent's machine, and where it finds the members. */
+  readonly host?: string;
+  readonly address?: string;
+}
+
+/** Sixteen hexadecimal digits that identify a key or a certificate, and reveal nothing of it. */
+export const fingerprintOf = (value: string | Uint8Array): string =>
+  createHash("sha256").update("coracle backup fingerprint\n").update(value).digest("hex").slice(0, 16);
+
+export function locationOf(system: Pick<BackupSystem, "name" | "address">, env: NodeJS.ProcessEnv): Location {
+  if (!env.KUBERNETES_SERVICE_HOST) return defined({ host: hostname(), address: system.address?.() });
+  return defined({
+    cluster: env.CLUSTER_CA ? fingerprintOf(env.CLUSTER_CA.trim()) : undefined,
+    namespace: env.POD_NAMESPACE || env.NAMESPACE || undefined,
+    installation: env[INSTALLATION_VARIABLE] || system.name,
+  });
+}
+
+/** Whether the two are known to differ. What only one of them says proves nothing. */
+export function isElsewhere(a: Location | undefined, b: Location | undefined): boolean {
+  if (!a || !b) return false;
+  const known = (["cluster", "namespace"] as const).filter((field) => a[field] && b[field]);
+  const stateAt = (at: Location) => ({
+    store: "store",
+    position: 0,
+    location: JSON.stringify([at.host, at.address, at.installation, ...known.map((field) => at[field])]),
+  });
+  return compareWithWitness(stateAt(a), stateAt(b)).kind === "copy";
+}
+
+/** Whether the two are known to be the same. */
+export function isSamePlace(a: Location | undefined, b: Location | undefined): boolean {
+  const isComplete = (at: Location | undefined) => Boolean(at?.host ?? (at?.cluster && at.namespace));
+  return isComplete(a) && isComplete(b) && !isElsewhere(a, b);
+}
+
+export function formatLocation(location: Location | undefined): string {
+  const fields = ["cluster", "namespace", "installation", "host", "address"] as const;
+  const parts = fields.flatMap((field) => (location?.[field] ? `${field} ${location[field]}` : []));
+  return parts.join(", ") || "an unknown place";
+}

@@ -1,0 +1,278 @@
+/** Copies, old disks, neighbours and disasters: each history keeps its own store, and a restore finds the right one. */
+import { describe, expect, test } from "vitest";
+import { findOwnStore, recordParent } from "../../src/agent/claim.ts";
+import { describeSource } from "../../src/agent/context.ts";
+import { systemRuntime } from "../../src/agent/runtime.ts";
+import { listBackups, verifyBackups } from "../../src/archive.ts";
+import { MINUTE_MS } from "../../src/units.ts";
+import { ToyStore } from "./toy.ts";
+import { every, HOME, World } from "./world.ts";
+
+const AWAY = { ...HOME, namespace: "rehearsal" };
+const chain = { schedule: every(2000), retentionMs: 4000 };
+
+/** A store with an agent. `write` takes a second for each value. */
+function install(world: World, store: ToyStore, { location = HOME, hasLog = true } = {}) {
+  const source = store.source({ hasLog });
+  const agent = world.start({ source, location, ...(!hasLog && chain) });
+  return {
+    agent,
+    name: () => agent.status().store,
+    async write(values: string) {
+      for (const value of values) {
+        await world.run(500);
+        store.write(value);
+        await world.run(500);
+      }
+      await world.run(hasLog ? 0 : 2000);
+      return world.now();
+    },
+    restore: (options = {}) => world.restore({ location, ...options }),
+    /** What a restore records once the data is loaded. */
+    async recordRestore(parent: string, untilMs: number) {
+      const runtime = { ...systemRuntime, wallMs: world.now };
+      const { signal } = new AbortController();
+      const { destination } = world;
+      const context = {
+        system: "toy",
+        location,
+        source,
+        destination,
+        runtime,
+        signal,
+        recipients: [],
+        onUploaded() {},
+      };
+      const own = await findOwnStore(context, await describeSource(context));
+      await recordParent(context, own.store, { reason: "restore", store: parent, untilMs });
+    },
+  };
+}
+
+const newStore = (world: World, id: string) => Object.assign(new ToyStore(world.now), { id });
+
+describe.each([true, false])("with a log: %s", (hasLog) => {
+  test("a clone elsewhere archives apart, touches nothing of the original, and both report the other", async () => {
+    const world = new World();
+    const production = install(world, world.store, { hasLog });
+    await production.write("ab");
+    const disks = world.store.snapshot();
+    await production.write("cd");
+    production.agent.kill();
+    const before = world.keys(/^toy\/first\//);
+    const clone = install(world, disks.startOn(disks, 2), { location: AWAY, hasLog });
+    await clone.write("x".repeat(12));
+    expect(world.keys(/^toy\/first\//)).toEqual(before);
+
+    const again = install(world, world.store, { hasLog });
+    const toTimeMs = await again.write("e");
+    await world.run(MINUTE_MS);
+    expect([await again.restore(), await clone.restore()]).toEqual(["abcde", `ab${"x".repeat(12)}`]);
+    if (hasLog) expect(await again.restore({ toTimeMs })).toBe("abcde");
+    await expect(world.restore()).rejects.toThrow("several stores");
+    expect(again.agent.status().findings).toMatchObject({ copies: [clone.name()], forkedAtMs: null });
+    expect(clone.agent.status().findings).toMatchObject({ copies: ["first"], forkedAtMs: expect.any(Number) });
+    const { text } = await listBackups("toy", { destination: world.destination, location: HOME });
+    expect(text).toContain("Store first (the running store)\n  In cluster one, namespace production, installation toy");
+    expect(text).toMatch(/namespace rehearsal.*\n.*Lineage\n.*copied from store first/);
+  });
+
+  test("old disks in the same place fork, expire nothing, and the newest moment needs a choice", async () => {
+    const world = new World();
+    const production = install(world, world.store, { hasLog });
+    await production.write("a");
+    const disks = world.store.snapshot();
+    await production.write("bcd");
+    world.store.startOn(disks, 1);
+    await world.run(3000);
+    world.store.shard().epoch = 2;
+    await production.write("x".repeat(12));
+    expect(production.name()).toMatch(/^first-fork-/);
+    await expect(production.restore()).rejects.toThrow(/--store first .*\n.*--store first-fork-.*the running store/);
+    expect(await production.restore({ store: "first" })).toBe("abcd");
+
+    const fork = production.name();
+    production.agent.kill();
+    const restarted = install(world, world.store, { hasLog });
+    await restarted.write("y");
+    expect(restarted.name()).toBe(fork);
+  });
+
+  test("an archive of 0.2.0 gets an owner, and goes on", async () => {
+    const world = new World();
+    const old = install(world, world.store, { hasLog });
+    await old.write("ab");
+    old.agent.kill();
+    for (const key of world.keys(/\.owner$/)) world.objects.delete(key);
+    expect(await old.restore()).toBe("ab");
+    const upgraded = install(world, world.store, { hasLog });
+    await upgraded.write("c");
+    expect(await world.listing()).toMatchObject({ location: HOME, parents: [] });
+    expect(await upgraded.restore()).toBe("abc");
+  });
+});
+
+test("a clone restores its ancestor only up to the fork", async () => {
+  const world = new World();
+  const production = install(world, world.store);
+  const shared = await production.write("ab");
+  const disks = world.store.snapshot();
+  const later = await production.write("cd");
+  disks.startOn(disks, 2).write("x");
+  await world.run(1000);
+  const clone = install(world, disks, { location: AWAY });
+  await clone.write("y");
+  expect(await clone.restore({ toTimeMs: shared })).toBe("ab");
+  await expect(clone.restore({ toTimeMs: later })).rejects.toMatchObject({
+    code: "out-of-range",
+    message: expect.stringContaining("--store first "),
+  });
+});
+
+test("a clone that is level with the original, and claims its place, leaves once the original goes on", async () => {
+  const world = new World();
+  const production = install(world, world.store);
+  await production.write("ab");
+  const clone = install(world, world.store.snapshot());
+  await clone.write("xy");
+  const toTimeMs = await production.write("c");
+  await world.run(2 * MINUTE_MS);
+  expect([production.name(), clone.name()]).toEqual(["first", expect.stringMatching(/-fork-/)]);
+  expect(await world.restore({ store: "first", toTimeMs: toTimeMs - 1000 })).toBe("ab");
+  expect([await world.restore({ store: "first" }), await world.restore({ store: clone.name() })]).toEqual([
+    "abc",
+    "abxy",
+  ]);
+  await expect(production.restore({ toTimeMs })).rejects.toThrow("several stores");
+});
+
+test("a time outside its own range never brings a neighbour's data", async () => {
+  const world = new World();
+  const toTimeMs = await install(world, newStore(world, "staging"), { location: AWAY }).write("s");
+  await world.run(1000);
+  const production = install(world, world.store);
+  await production.write("p");
+  await expect(production.restore({ toTimeMs })).rejects.toMatchObject({ code: "out-of-range" });
+  await expect(world.restore({ toTimeMs, runningStore: "first" })).rejects.toMatchObject({ code: "out-of-range" });
+  await expect(world.restore({ toTimeMs })).rejects.toThrow("several stores");
+  expect(await production.restore({ toTimeMs, store: "staging" })).toBe("s");
+});
+
+test("a second restore and a second disaster find the right data, beside a neighbour", async () => {
+  const world = new World();
+  await install(world, newStore(world, "staging"), { location: AWAY }).write("s");
+  const first = install(world, world.store);
+  const [early, late] = [await first.write("a"), await first.write("b")];
+  first.agent.kill();
+  await world.run(1000);
+
+  const second = install(world, newStore(world, "second"));
+  await world.run(2000);
+  expect(await second.restore()).toBe("ab");
+  await second.write("ab");
+  await second.recordRestore("first", late);
+  await second.write("c");
+  expect([await second.restore(), await second.restore({ toTimeMs: early })]).toEqual(["abc", "a"]);
+  second.agent.kill();
+  await world.run(1000);
+
+  const third = install(world, newStore(world, "third"));
+  await world.run(2000);
+  expect([await third.restore(), await third.restore({ toTimeMs: early })]).toEqual(["abc", "a"]);
+});
+
+test("a recovery elsewhere may have been a rehearsal, so a new store in the first place must choose", async () => {
+  const world = new World();
+  const production = install(world, world.store);
+  await production.write("a");
+  production.agent.kill();
+  const recovered = install(world, world.store.snapshot(), { location: AWAY });
+  await recovered.write("x");
+  expect(await recovered.restore()).toBe("ax");
+  const third = install(world, newStore(world, "third"));
+  await world.run(2000);
+  await expect(third.restore()).rejects.toThrow("several stores");
+});
+
+test("a chain that is restored to an earlier block goes on in its store", async () => {
+  const world = new World();
+  const production = install(world, world.store, { hasLog: false });
+  const untilMs = await production.write("ab");
+  const disks = world.store.snapshot();
+  await production.write("cd");
+  world.store.startOn(disks, 1);
+  await world.run(100);
+  await production.recordRestore("first", untilMs);
+  await production.write("x");
+  expect([production.name(), await production.restore()]).toEqual(["first", "abx"]);
+});
+
+test("the last backup with a wallet outlasts the retention, and its loss is reported", async () => {
+  const world = new World();
+  world.store.keys = ["miner", "alice"];
+  const production = install(world, world.store, { hasLog: false });
+  const toTimeMs = await production.write("ab");
+  world.store.keys = ["miner"];
+  await production.write("x".repeat(20));
+  expect(await production.restore({ toTimeMs })).toBe("ab");
+  expect((await world.listing()).bases.length).toBeLessThan(7);
+  expect(production.agent.status().findings.missingKeys).toBe(1);
+});
+
+describe("lost objects", () => {
+  test.each([
+    ["a segment", /\.1-2\..*log$/],
+    ["a base backup's file", /values\.json$/],
+    ["a manifest", /\.base$/],
+  ])(
+    "without %s, the agent reports the loss, takes a base backup, and offers only what restores",
+    async (_, pattern) => {
+      const world = new World();
+      const production = install(world, world.store);
+      const toTimeMs = await production.write("abc");
+      world.objects.delete(world.keys(pattern)[0]);
+      await world.run(5 * MINUTE_MS);
+      await production.write("d");
+      expect(production.agent.status()).toMatchObject({
+        state: "ok",
+        lastLoss: { message: expect.stringContaining("missing") },
+      });
+      expect(await production.restore()).toBe("abcd");
+      await expect(production.restore({ toTimeMs })).rejects.toThrow(/No backup covers|missing or truncated/);
+      expect(await verifyBackups(world.store.system, { destination: world.destination })).toMatchObject({ isOk: true });
+    },
+  );
+
+  test("until there is a new base backup, only the moments before the hole are claimed; all, once it is filled", async () => {
+    const world = new World();
+    const production = install(world, world.store);
+    const [before, after] = [await production.write("a"), await production.write("bc")];
+    const [key] = world.keys(/\.1-2\..*log$/);
+    const bytes = world.objects.get(key);
+    world.objects.delete(key);
+    world.store.before = (call) => call === "takeBase" && Promise.reject(new Error("No base backup."));
+    await world.run(5 * MINUTE_MS);
+    expect(production.agent.status()).toMatchObject({ state: "failing", restorableAtMs: before });
+    await expect(production.restore()).rejects.toThrow("entry 2 of shard 0 is missing");
+    world.objects.set(key, bytes);
+    await world.run(5 * MINUTE_MS);
+    expect(await production.restore({ toTimeMs: after })).toBe("abc");
+  });
+});
+
+test("a trial restore is recorded, and the agent reports its outcome and when the next is due", async () => {
+  const world = new World();
+  const agent = world.start({ trialSchedule: every(MINUTE_MS) });
+  await world.write("ab");
+  const trial = () =>
+    verifyBackups(world.store.system, { destination: world.destination, location: HOME, isRecorded: true });
+  await trial();
+  await world.run(5 * MINUTE_MS);
+  const { findings, trialDueAtMs } = agent.status();
+  expect(findings).toMatchObject({ trialAtMs: expect.any(Number), hasTrialFailed: false });
+  expect(trialDueAtMs).toBeGreaterThan(findings.trialAtMs);
+  world.objects.get(world.keys(/values\.json$/)[0])[0]++;
+  await trial();
+  await world.run(5 * MINUTE_MS);
+  expect(agent.status().findings).toMatchObject({ trialAtMs: findings.trialAtMs, hasTrialFailed: true });
+});
