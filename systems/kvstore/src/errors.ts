@@ -56,6 +56,9 @@ export class KvStoreError extends Error {
   }
 }
 
+/** The server was reached, but TLS failed. Its code is `connection`, yet another attempt would fail too. */
+export class TlsError extends KvStoreError {}
+
 /** `why` is one or more sentences. */
 export const unchangedRefusal = (why: string): KvStoreError =>
   new KvStoreError("refused", `${why} Nothing was changed.`);

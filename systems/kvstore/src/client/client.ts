@@ -1,7 +1,7 @@
 /** The command line's connection to a server. It sends commands and follows redirections to the primary. */
 import { connect, type Socket } from "node:net";
 import { createSerialQueue } from "@coracle/base/async";
-import { KvStoreError, messageOf } from "../errors.ts";
+import { KvStoreError, messageOf, TlsError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
@@ -208,7 +208,7 @@ async function dial(target: Target): Promise<Socket> {
 }
 
 const noTls = (target: Target, why: string): KvStoreError =>
-  new KvStoreError(
+  new TlsError(
     "connection",
     `No TLS with ${addressOf(target)}: ${why}. No command was sent. Does the server have a certificate? --cacert names its CA, and --sni the name in it.`,
   );

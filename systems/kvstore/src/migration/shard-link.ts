@@ -1,10 +1,11 @@
 /** A connection to whichever member is a shard's primary. Calls are repeated through failovers. */
-import { setTimeout as delay } from "node:timers/promises";
 import { createSerialQueue } from "@coracle/base/async";
 import { Client, formatReply, type Target } from "../client/client.ts";
+import { isTransient, retry } from "../client/retry.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { layoutAt } from "../read-layout.ts";
 import { type Reply, ReplyError } from "../reply.ts";
+import { replyIs } from "../reply-codes.ts";
 
 export interface RetryOptions {
   /** Ends all calls, which then reject with its reason. */
@@ -15,35 +16,20 @@ export interface RetryOptions {
 }
 
 const RETRY_MS = 120_000;
-const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [10, 250];
-/** Replies about a member's state that usually passes (server/access.ts). */
-const TRANSIENT =
-  /^(MOVED|CLUSTERDOWN|MASTERDOWN|LOADING|NOREPLICAS|TRYAGAIN|READONLY|UNCERTAIN|BUSY|ERR the write was ended)\b/;
+const PAUSE_MS = 10;
 
 export const isTransientReply = (reply: Reply): reply is ReplyError =>
-  reply instanceof ReplyError && TRANSIENT.test(reply.message);
-
-const isTransient = (error: unknown): boolean =>
-  error instanceof KvStoreError &&
-  (error.code === "connection" ? !/^No TLS.*cert.*No command/.test(error.message) : TRANSIENT.test(error.message));
+  reply instanceof ReplyError && replyIs("transient", reply);
 
 /** Rejects with `connection` once the time is up. The last attempt may have had its effect all the same. */
 export async function withRetries<T>(options: RetryOptions, attempt: () => Promise<T>): Promise<T> {
   const { signal, retryMs = RETRY_MS, onRetry } = options;
-  let deadline: number | undefined;
-  for (let pauseMs = MIN_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-    signal?.throwIfAborted();
-    try {
-      return await attempt();
-    } catch (cause) {
-      signal?.throwIfAborted();
-      if (!isTransient(cause)) throw cause;
-      deadline ??= performance.now() + retryMs;
-      if (performance.now() >= deadline)
-        throw new KvStoreError("connection", `kvstore is not available: ${messageOf(cause)}`, { cause });
-      onRetry?.(messageOf(cause));
-    }
-    await delay(pauseMs);
+  const report = (error: unknown) => onRetry?.(messageOf(error));
+  try {
+    return await retry({ signal, retryMs, pauseMs: PAUSE_MS, isRepeated: isTransient, onRetry: report }, attempt);
+  } catch (cause) {
+    if (signal?.aborted || !isTransient(cause)) throw cause;
+    throw new KvStoreError("connection", `kvstore is not available: ${messageOf(cause)}`, { cause });
   }
 }
 

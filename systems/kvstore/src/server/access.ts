@@ -18,6 +18,7 @@ import { damageIn } from "@coracle/base/integrity";
 import { LeaseLogError } from "@coracle/lease-log/errors";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { ReplyError } from "../reply.ts";
+import { OLDER_VERSION, TOO_LARGE_FOR_LOG } from "../reply-codes.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
 import { hasStamps } from "../store/settings.ts";
 import {
@@ -66,7 +67,7 @@ export function checkVersions({ log }: Backend, version: number): ReplyError | u
       ({ state, commandsVersion: reported }) => reported < version && (state !== "connecting" || reported > 0),
     );
   const names = older.map(({ id }) => id).join(", ");
-  return new ReplyError(`ERR older version: ${names} can't do this; upgrade all members first. Nothing was changed`);
+  return new ReplyError(`${OLDER_VERSION}: ${names} can't do this; upgrade all members first. Nothing was changed`);
 }
 
 /** Refuses what needs a database other than 0. Once the data has one, no older member can take part anyway. */
@@ -171,7 +172,7 @@ export function failureReply(backend: Backend, error: unknown): ReplyError {
     case "disk-full":
       return new ReplyError(`MISCONF ${error.message}`);
     case "too-large":
-      return new ReplyError(`ERR the command is too large for the log; nothing was written. ${error.message}`);
+      return new ReplyError(`${TOO_LARGE_FOR_LOG} for the log; nothing was written. ${error.message}`);
     case "closed":
       return new ReplyError("CLUSTERDOWN this server is shutting down; try another");
     default:

@@ -11,10 +11,12 @@
  *
  * The source's writes are ordinary operations, so that an entry of any size can be spilled and resumed (applier.ts).
  */
+
 import { lookup } from "@coracle/base";
 import { EMPTY } from "../buffers.ts";
 import { newerVersion } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
+import { IMPORT_UNDER_WAY } from "../reply-codes.ts";
 import { type Args, at } from "./collections/arguments.ts";
 import {
   type ImportHeader,
@@ -29,7 +31,7 @@ import type { Keyspace } from "./keyspace.ts";
 import { METADATA_EDITS } from "./metadata.ts";
 
 export const IMPORTING = new ReplyError(
-  "LOADING kvstore is importing from another server, and serves data after the cut-over; see kvstore migrate status",
+  `${IMPORT_UNDER_WAY} from another server, and serves data after the cut-over; see kvstore migrate status`,
 );
 
 export type ImportRefusal =

@@ -9,7 +9,9 @@
  * Commands run one at a time and without an await, so the meter in use is a variable of this module. Passing it along
  * would change every function that touches data.
  */
+
 import { KvStoreError } from "../errors.ts";
+import { OVER_LIMIT } from "../reply-codes.ts";
 import { Turn } from "../turns.ts";
 
 export interface WorkLimits {
@@ -45,7 +47,7 @@ export class WorkMeter {
 }
 
 const tooLarge = (limit: string): KvStoreError =>
-  new KvStoreError("too-large", `ERR the command needs more than ${limit}; nothing was changed. Do it in parts`);
+  new KvStoreError("too-large", `${OVER_LIMIT} ${limit}; nothing was changed. Do it in parts`);
 
 export const isTooLarge = (error: unknown): error is KvStoreError =>
   error instanceof KvStoreError && error.code === "too-large";

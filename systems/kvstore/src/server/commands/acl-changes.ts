@@ -1,7 +1,9 @@
 /** Plans ACL SETUSER and ACL DELUSER, as generators that acl.ts runs at once or in time slices. */
+
 import { latin1 } from "../../buffers.ts";
 import { messageOf } from "../../errors.ts";
 import { OK, ReplyError } from "../../reply.ts";
+import { OLDER_VERSION } from "../../reply-codes.ts";
 import { MAX_METADATA_NAME_BYTES, type MetadataChange } from "../../store/metadata.ts";
 import { configIn, hashOfText, readSetting, textOfConfig } from "../../store/settings.ts";
 import { mapInSteps, type Steps } from "../../turns.ts";
@@ -27,7 +29,7 @@ const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTE
 const LONG_NAME = new ReplyError(`ERR the name of a user may have ${MAX_METADATA_NAME_BYTES} bytes`);
 const TOO_MANY_NAMES = new ReplyError(`ERR at most ${MAX_USERS} users can be deleted at once`);
 const EMPTY_NAME = new ReplyError("ERR the name of a user can't be empty");
-const OLDER_SHARDS = new ReplyError("ERR older version: upgrade all shards first. Nothing was changed");
+const OLDER_SHARDS = new ReplyError(`${OLDER_VERSION}: upgrade all shards first. Nothing was changed`);
 const NOT_INFORMED = new ReplyError("TRYAGAIN this new shard does not have the store's users yet. Nothing was changed");
 const ONLY_HERE = okBut(
   "only on this shard, since others may have other rules for this user; give all its rules after `reset` to set it everywhere",

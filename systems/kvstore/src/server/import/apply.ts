@@ -4,6 +4,7 @@
  */
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
+import { replyIs } from "../../reply-codes.ts";
 import type { Operation } from "../../store/entry.ts";
 import { IMPORTING, importRefusal } from "../../store/import-steps.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
@@ -23,9 +24,6 @@ const FIRST_ATTEMPT_MS = 400;
 const GROUP_COMMANDS = 8;
 const QUOTED_BYTES = 128;
 
-/** Errors about this member's state, whatever the command was (access.ts). */
-const MEMBER_ERROR =
-  /^(MOVED|CLUSTERDOWN|NOREPLICAS|TRYAGAIN|MISCONF|NOIMPORT|ERR older version|ERR the write was ended)/;
 const COMMAND_ERRORS = new Set(["ended", "bad-arguments", "wrong-type", "wrong-slot", "bad-snapshot", "corrupt"]);
 const FULL = importRefusal("oom", "the data has reached maxmemory, and an import evicts nothing; raise maxmemory");
 const REAPING = new ReplyError("TRYAGAIN the data is above maxmemory until deleted keys are cleaned up");
@@ -132,9 +130,9 @@ class BatchPlan {
   #named(error: unknown): unknown {
     if (!(error instanceof KvStoreError)) return error;
     const { code, message } = error;
-    const isOfMember = MEMBER_ERROR.test(message) && !isWrongSlot(new ReplyError(message));
+    const isOfMember = replyIs("of-member", error) && !isWrongSlot(new ReplyError(message));
     if (isOfMember || (code !== "too-large" && !COMMAND_ERRORS.has(code))) return error;
-    const reason = code === "too-large" || message.endsWith("in parts") ? "too-large" : "command";
+    const reason = code === "too-large" || replyIs("too-large", error) ? "too-large" : "command";
     return new KvStoreError("ended", importRefusal(reason, `#${this.#index} ${this.#describe()}: ${message}`).message);
   }
 
@@ -147,9 +145,6 @@ class BatchPlan {
     return `${quoted(name).slice(1, -1).toUpperCase()}${key ? ` ${quoted(key)}` : ""} in database ${database}`;
   }
 }
-
-/** These come from the log or its worker thread, once the batch is planned. */
-const TOO_LARGE = /^ERR the command (is too large|needs more than)/;
 
 /** Arguments: id, stream, from, to, and the packed commands in any number of pieces. */
 export async function applyBatch(importer: Importer, given: Args): Promise<Reply> {
@@ -165,7 +160,6 @@ export async function applyBatch(importer: Importer, given: Args): Promise<Reply
     [...given.slice(0, 4), packed],
     (_, args, context) => new BatchPlan(importer, args, context).runInTurns(),
   );
-  return reply instanceof ReplyError && TOO_LARGE.test(reply.message)
-    ? importRefusal("too-large", reply.message)
-    : reply;
+  // These come from the log or its worker thread, once the batch is planned.
+  return reply instanceof ReplyError && replyIs("too-large", reply) ? importRefusal("too-large", reply.message) : reply;
 }

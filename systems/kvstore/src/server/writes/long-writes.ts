@@ -10,6 +10,7 @@ import { compiledUrl, JobThread, ThreadError } from "@coracle/base/threads";
 import type { LongEntryPreparer } from "@coracle/lease-log";
 import { KvStoreError } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
+import { WRITE_ENDED } from "../../reply-codes.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import type { DryRun } from "../../store/dry-run.ts";
 import { encodeEntry, encodeEntryInSteps, type Operation } from "../../store/entry.ts";
@@ -174,4 +175,4 @@ function resultOf(answer: WriteAnswer): WriteResult {
 }
 
 const abortedError = (why: string): KvStoreError =>
-  new KvStoreError("ended", `ERR the write was ended, and nothing was changed: ${why}`);
+  new KvStoreError("ended", `${WRITE_ENDED}, and nothing was changed: ${why}`);

@@ -2,7 +2,9 @@
  * Limits on how many members one command may touch, and on its reply. They decide what an entry of the log does, so
  * they must never change. Memory and time are bounded by meter.ts.
  */
-import { MAX_REPLY_BYTES, type Reply, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
+
+import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { TOO_MANY_MEMBERS } from "../../reply-codes.ts";
 import { chargeSteps } from "../meter.ts";
 import { refusal } from "./arguments.ts";
 
@@ -12,7 +14,7 @@ const MAX_MEMBERS_AT_ONCE = 1_000_000;
 /** Throws when a command would touch more members than it may. */
 export function checkMemberCount(members: number): void {
   if (members > MAX_MEMBERS_AT_ONCE)
-    throw refusal(`this would touch more than ${MAX_MEMBERS_AT_ONCE} members at once: do it in parts`);
+    throw refusal(new ReplyError(`${TOO_MANY_MEMBERS} ${MAX_MEMBERS_AT_ONCE} members at once: do it in parts`));
 }
 
 /** Collects the items, converted by `toReply`, into a list. Throws once they exceed the largest reply. */
