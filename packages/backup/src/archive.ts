@@ -10,6 +10,7 @@ export type { TimeRange } from "./catalogue/ranges.ts";
 export type { CommandIo } from "./command/inputs.ts";
 export { runBackupsCommand } from "./command/run.ts";
 export { openBackups } from "./destination/installation.ts";
+export { locateArchive, mayBeArchivePart, storeOf } from "./destination/locate.ts";
 export { openDestination } from "./destination/open.ts";
 export type { Chunks, Destination, StoredObject } from "./destination/types.ts";
 export { isDestinationUrl, parseDestination } from "./destination/url.ts";

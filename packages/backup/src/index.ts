@@ -4,6 +4,7 @@
  */
 
 export { BackupError, type BackupErrorCode, DivergedError, isBackupError, isDiverged } from "./errors.ts";
+export { isLocalFailure } from "./local-failure.ts";
 export type {
   BackupContext,
   BackupModule,

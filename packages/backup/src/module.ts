@@ -92,6 +92,11 @@ export interface BackupModule {
   /** Creates the backup as a folder in `parent`; see `saveFolder`. */
   save(context: BackupContext, options: SaveOptions): Promise<BackupResult>;
   restore(context: BackupContext, options: RestoreOptions): Promise<BackupResult>;
+  /**
+   * Whether a pod serves the data. A restore then stops if `save` fails, unless it has `--no-backup`. Default: whether all
+   * pods are ready.
+   */
+  hasReadyMember?(context: BackupContext): Promise<boolean>;
   /** Before a restore that runs inside the cluster: waits for the pods, and changes nothing. Undefined if they can take it. */
   planRestart?(
     context: BackupContext,

@@ -1,9 +1,12 @@
+import { homedir } from "node:os";
 import { testSeed } from "@coracle/testing";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseDestination } from "../src/destination/url.ts";
 
 it("reads folders and buckets", () => {
+  expect(parseDestination("/mnt/100% #1/")).toMatchObject({ url: "file:///mnt/100%25%20%231", path: "/mnt/100% #1" });
+  expect(parseDestination("~/backups")).toMatchObject({ path: `${homedir()}/backups` });
   expect(parseDestination("file:///mnt/my backups\r\n")).toMatchObject({ kind: "folder", path: "/mnt/my backups" });
   expect(parseDestination("s3://shop")).toMatchObject({ bucket: "shop", prefix: "" });
   expect(parseDestination("s3://shop/a//b?endpoint=http://s3.example:9000&region=eu&path-style=false")).toMatchObject({
@@ -15,7 +18,8 @@ it("reads folders and buckets", () => {
 });
 
 it.each([
-  ["/mnt/backups", "not a URL"],
+  ["s3:/shop", "not a URL"],
+  [" ", "not a URL"],
   ["file://backups", "three slashes"],
   ["file:///a#1", "%23"],
   ["gs://shop", "not supported"],

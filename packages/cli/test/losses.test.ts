@@ -43,6 +43,18 @@ it("only --delete-keys goes on if the keys can't be saved", async () => {
   expect(await keep({ deletesKeys: true })).toEqual([]);
 });
 
+it("a restore stops if its copy fails on this machine, and goes on if no member can be read", async () => {
+  const options = { deletesKeys: true, stopsAtLocalFailure: true };
+  const keepData = async (source: string) => {
+    const { deployment } = await serviceWith(source);
+    return keepCopies({ home: { dir: tempDir() } }, deployment, context, [{ kind: "data" }], options);
+  };
+  const full =
+    'export async function save() { throw new Error("not copied", { cause: Object.assign(new Error(), { code: "ENOSPC" }) }); }';
+  await expect(keepData(full)).rejects.toThrow(/Nothing was changed.*--no-backup/);
+  expect(await keepData(failing("save"))).toEqual([]);
+});
+
 it("a volume with the last copy stops a user who may not patch it, unless it is retained already", async () => {
   const claim = { namespace: "shop", object: { metadata: { name: "data" }, spec: { volumeName: "v" } } };
   const retain = (persistentVolumeReclaimPolicy: string) => {

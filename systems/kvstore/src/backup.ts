@@ -26,7 +26,7 @@ const DEFAULT_WAIT_MS = 300_000;
 export const save: BackupModule["save"] = async (context, { parent, allowMissingSlots = false }) => {
   const saved = await saveFolder(parent, "kvstore", async (dir) => {
     const result = await withTunnel(context, (target) =>
-      withProgress(stepLogger(context), (progress) => {
+      withProgress(context.log, (progress) => {
         let copied = 0;
         const onBytes = (count: number): void => {
           copied += count;
@@ -41,6 +41,8 @@ export const save: BackupModule["save"] = async (context, { parent, allowMissing
   const file = join(saved.folder, basename(saved.file));
   return { ...saved, file, text: [...(saved.failures ?? []), describeBackup({ ...saved, file })].join("\n") };
 };
+
+export const hasReadyMember = async (context: BackupContext): Promise<boolean> => (await readyPods(context)).length > 0;
 
 /** A ready pod knows its primary. So a healthy store's restore in a Job needs no right to port-forwards or Secrets. */
 export const planRestart: NonNullable<BackupModule["planRestart"]> = async (context, scope) => {
@@ -103,7 +105,7 @@ async function lossesOfRestore(
 
 function load(context: BackupContext, options: RestoreScope & { readonly target: Target; readonly path: string }) {
   const waitMs = context.timeoutMs ?? DEFAULT_WAIT_MS;
-  return withProgress(stepLogger(context), (progress) =>
+  return withProgress(context.log, (progress) =>
     restoreFile({ ...options, from: "latest", replace: true, safetyDir: false, waitMs, progress }),
   );
 }
@@ -118,8 +120,3 @@ async function fileOf({ folder, only }: RestoreOptions): Promise<string> {
   const [name, ...others] = (await readdir(folder).catch(() => [])).filter((file) => file.endsWith(".kvbackup"));
   return name !== undefined && others.length === 0 ? join(folder, name) : findBackup(folder, "latest");
 }
-
-const stepLogger =
-  ({ log }: BackupContext) =>
-  (line: string): void =>
-    log(line.replace("progress: ", ""));

@@ -19,9 +19,9 @@ it("a restore reports its progress every three seconds until it ends", async () 
   );
   await wait();
   expect(lines).toEqual([
-    "progress: reading and checking the backup",
-    "progress: sending the keys, 1 MiB so far",
-    "progress: sending the keys, 2 MiB so far",
-    "progress: saving the present keys, if any, and replacing them",
+    "reading and checking the backup",
+    "sending the keys, 1 MiB so far",
+    "sending the keys, 2 MiB so far",
+    "saving the present keys, if any, and replacing them",
   ]);
 });

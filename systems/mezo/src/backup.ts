@@ -2,5 +2,5 @@
 export { saveKeys } from "./backup/keys.ts";
 export { findLosses } from "./backup/losses.ts";
 export { restore } from "./backup/restore.ts";
-export { save } from "./backup/save.ts";
+export { hasReadyMember, save } from "./backup/save.ts";
 export { backupSystem } from "./backup/system.ts";

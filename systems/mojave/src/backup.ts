@@ -2,5 +2,5 @@
 export { saveKeys } from "./recovery/keys.ts";
 export { findLosses } from "./recovery/losses.ts";
 export { restore } from "./recovery/restore.ts";
-export { save } from "./recovery/save.ts";
+export { hasReadyMember, save } from "./recovery/save.ts";
 export { backupSystem } from "./recovery/system.ts";

@@ -22,7 +22,7 @@ import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
 import { lossOfStore, lossOfVolumes } from "./operator/losses.ts";
-import { furthestMember, type MemberPod, noMember, readyMember } from "./operator/pods.ts";
+import { furthestMember, type MemberPod, memberPods, noMember, readyMember } from "./operator/pods.ts";
 
 /** Longer than any election. */
 const QUORUM_TIMEOUT_MS = 30_000;
@@ -49,6 +49,9 @@ export async function save(context: BackupContext, { parent }: { readonly parent
   const warning = `No member is ready, so this is what ${pod.name} has. It may lack acknowledged writes.`;
   return { ...saved, mayBeStale: true, text: `${text}\n${warning}` };
 }
+
+export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
+  (await memberPods(context)).some(({ isReady }) => isReady);
 
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
 export async function restore(context: BackupContext, options: RestoreOptions) {

@@ -1,6 +1,7 @@
 import { codeOf, messageOf } from "@coracle/base";
 import { Command, CommanderError } from "commander";
 import { createStopper } from "../agent/steps.ts";
+import { storeOf } from "../destination/locate.ts";
 import { BackupError } from "../errors.ts";
 import { locationOf } from "../location.ts";
 import { parseTime } from "../settings.ts";
@@ -51,7 +52,6 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
   const log = (line: string) => void (flags.out === "-" ? io.stderr : io.stdout).write(`${line}\n`);
   try {
     const target = {
-      store: flags.store,
       shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
       toTimeMs: flags.toTime === undefined ? undefined : parseTime(flags.toTime),
       identities: await readIdentities(flags.backupKey, io),
@@ -61,6 +61,7 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
     const options = {
       ...target,
       location: locationOf(system, io.env),
+      store: storeOf(destination, flags.store),
       destination,
       log,
       signal: interrupt.signal,

@@ -1,6 +1,7 @@
 /** The agent's variables START_FROM_URL, START_FROM_STORE, START_FROM_TIME and START_FROM_KEY. */
 import type { HealthServer, Logger, Phase } from "@coracle/pod";
 import { registerFirstLoadMetric } from "../agent/metrics.ts";
+import { storeOf } from "../destination/locate.ts";
 import type { Destination } from "../destination/types.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
@@ -30,11 +31,12 @@ export async function startFromBackup(
   if (!firstLoad)
     throw new BackupError("bad-setting", `${system.name} takes no START_FROM_URL. Use: coracle restore ${system.name}`);
   let lastProblem = "";
+  const source = await destinationOf(system.name, env, url);
   const options = {
-    store: store || undefined,
+    store: storeOf(source, store || undefined),
     toTimeMs: time ? parseTime(time) : undefined,
     identities: key ? await parseIdentities(key, "START_FROM_KEY") : [],
-    destination: await destinationOf(system.name, env, url),
+    destination: source,
     location: locationOf(system, env),
     recordIn: destination,
     scratch,

@@ -4,8 +4,10 @@
  */
 import type { Installation } from "@coracle/kube";
 import { BackupError } from "../errors.ts";
+import { locateArchive, mayBeArchivePart } from "./locate.ts";
 import { openDestination } from "./open.ts";
 import type { Destination, DestinationOptions } from "./types.ts";
+import { parseDestination } from "./url.ts";
 
 const FOLDER = "installations/";
 const NAME = /^[a-z0-9][-a-z0-9]*$/;
@@ -21,11 +23,22 @@ export async function openOwnBackups(
   return partOf(await openDestination(url, options), system, name || system);
 }
 
-/** The same for reading, where a URL that ends with `/installations/NAME` means the backups of that installation. */
-export function openBackups(url: string, reader: Installation, options?: DestinationOptions): Promise<Destination> {
-  const [, root, name, query = ""] = URL_WITH_NAME.exec(url.trim()) ?? [];
-  if (root === undefined) return openOwnBackups(url, reader, options);
-  return openOwnBackups(root + query, { ...reader, name }, options);
+/**
+ * The same for reading, where any part of an archive may be named. One in `/installations/NAME` means the backups of that
+ * installation, and one in a store's folder sets `store`.
+ */
+export async function openBackups(
+  text: string,
+  reader: Installation,
+  options?: DestinationOptions,
+): Promise<Destination> {
+  const part = mayBeArchivePart(text, reader.system) ? await locateArchive(text, reader.system, options) : undefined;
+  const { url = parseDestination(text).url, store, isOfOneInstallation } = part ?? {};
+  const [, root, name, query = ""] = URL_WITH_NAME.exec(url) ?? [];
+  // The folder of the system at the top has the backups of the installation with the system's name, whoever reads it.
+  const owner = name ?? (isOfOneInstallation ? reader.system : reader.name);
+  const backups = await openOwnBackups(root === undefined ? url : root + query, { ...reader, name: owner }, options);
+  return store === undefined ? backups : { ...backups, store };
 }
 
 const urlOf = (root: Destination, name: string): string => root.url.replace(/\/?(\?|$)/, `/${FOLDER}${name}$1`);

@@ -13,6 +13,8 @@ export interface Destination extends Disposable {
   /** For messages; it has no credentials. */
   readonly url: string;
   readonly kind: "folder" | "bucket";
+  /** Set if it was opened by the path of one store. */
+  readonly store?: string;
   /** The object appears whole and durable, or not at all. If `content` throws, this rejects with the same error. */
   put(key: string, content: Uint8Array | Chunks, signal?: AbortSignal): Promise<void>;
   /** Throws `missing` if there is no such object. */

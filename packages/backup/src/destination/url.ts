@@ -1,4 +1,6 @@
-import { fileURLToPath } from "node:url";
+import { homedir } from "node:os";
+import { resolve } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { BackupError } from "../errors.ts";
 
 export interface FolderAddress {
@@ -19,14 +21,21 @@ export interface BucketAddress {
   readonly isPathStyle?: boolean;
 }
 
-const FORMS = "Use file:///FOLDER, or s3://BUCKET/PREFIX with an optional ?endpoint=URL&region=NAME.";
+const FORMS = "Use a folder's path, file:///FOLDER, or s3://BUCKET/PREFIX with an optional ?endpoint=URL&region=NAME.";
 const PARAMETERS = ["endpoint", "region", "path-style"];
 
 /** Tells a URL from the name or path of a backup. */
 export const isDestinationUrl = (text: string): boolean => /^\s*[a-z][a-z0-9+.-]*:\/\//i.test(text);
 
-/** Throws `bad-setting`. Its message never quotes the URL, into which somebody may have put a secret. */
+/** A mistyped URL, such as `s3:/bucket`, must not become a folder. */
+const isPath = (text: string): boolean => !/^\s*(?:$|[^/]*:)/.test(text);
+
+/**
+ * Takes a URL, or the path of a folder. Throws `bad-setting`. Its message never quotes the URL, into which somebody may
+ * have put a secret.
+ */
 export function parseDestination(text: string): FolderAddress | BucketAddress {
+  if (isPath(text)) return folderAt(pathToFileURL(resolve(text.trim().replace(/^~(?=\/|$)/, homedir))));
   const url = isDestinationUrl(text) ? URL.parse(text) : null;
   if (!url) throw invalid(`is not a URL. ${FORMS}`);
   refuseCredentials(url);

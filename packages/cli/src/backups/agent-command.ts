@@ -1,7 +1,6 @@
 /** Runs `PROGRAM backups` in the agent's pod, which has the destination's credentials and volume. */
-import { createInterface } from "node:readline";
 import { PassThrough, type Readable } from "node:stream";
-import type { BackupContext } from "@coracle/backup";
+import { type BackupContext, readReport } from "@coracle/backup";
 import { countBytes, type FetchResult, unpackBackup } from "@coracle/backup/archive";
 import { nameOf } from "@coracle/kube";
 import { CliError } from "../errors.ts";
@@ -21,7 +20,7 @@ export interface AgentCall extends Selection {
 /** Logs the progress, and resolves with the result. That of a failed verification counts as a result. */
 export async function runInAgent<T>(call: AgentCall, ...args: readonly string[]): Promise<T> {
   const { output, failure } = await start(call, [...args, "--json"]);
-  const result = await readReport(call, output);
+  const result = await readResult(call, output);
   const error = await failure;
   if (result === undefined) throw error ?? new CliError("The backup agent gave no result.");
   if (result.error) throw new CliError(result.error.message);
@@ -32,7 +31,7 @@ export async function runInAgent<T>(call: AgentCall, ...args: readonly string[])
 export async function fetchFromAgent(call: AgentCall, folder: string): Promise<FetchResult> {
   const stderr = new PassThrough();
   const { output, failure } = await start(call, ["fetch", "--out", "-", "--json"], stderr);
-  const report = readReport(call, stderr).catch(() => undefined);
+  const report = readResult(call, stderr).catch(() => undefined);
   try {
     return await unpackBackup(withProgress(call, output), folder).finally(() => output.resume());
   } catch (error) {
@@ -51,14 +50,9 @@ async function* withProgress({ context }: AgentCall, output: Readable): AsyncGen
 }
 
 /** Logs the lines before the result, which is a line of JSON. */
-async function readReport({ agent, context }: AgentCall, input: Readable) {
-  let result: { readonly error?: { readonly message: string } } | undefined;
-  for await (const each of createInterface({ input })) {
-    const line = asSeenHere(agent.settings, each);
-    if (/^\{.*\}$/.test(line)) result = JSON.parse(line);
-    else if (result === undefined) context.log(line);
-  }
-  return result;
+async function readResult({ agent, context }: AgentCall, input: Readable) {
+  type Result = { readonly error?: { readonly message: string } };
+  return (await readReport<Result>(input, context.log, (line) => asSeenHere(agent.settings, line))).result;
 }
 
 async function start(

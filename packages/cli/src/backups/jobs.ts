@@ -1,7 +1,7 @@
 /** Backs up and restores with Jobs made from the system's own CronJob, whose pods can reach the backup volume. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { BackupContext } from "@coracle/backup";
+import { type BackupContext, JSON_LINES_VARIABLE, olderReplacedIn, parsePodLine } from "@coracle/backup";
 import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
@@ -15,8 +15,6 @@ const jobs = resource<Job>("batch/v1", "jobs");
 const POLL_MS = 200;
 /** A running job's log is read once per this many polls. */
 const POLLS_PER_READ = 10;
-/** A job's lines that say how far it has got. They are shown while it runs, and are no part of its result. */
-const PROGRESS = /^progress: (.*)\n?/gm;
 
 /** How long a job stays if the command that made it was interrupted. */
 const TTL_SECONDS = 600;
@@ -41,13 +39,13 @@ export async function runBackupJob(
   limitMs?: number,
 ) {
   const rule = system.restore as RestoreRule;
-  const change: ContainerChange = ({ args: own = [] }) => {
+  const change: ContainerChange = ({ args: own = [], env = [] }) => {
     const args = [...(task.verb === "backup" ? own : [...rule.args, "--from", task.from]), ...flags];
-    return args.length > 0 ? { args } : {};
+    return { ...(args.length > 0 && { args }), env: [...env, JSON_LINES_VARIABLE] };
   };
-  const log = await runJob(context, rule, task.verb, change, limitMs);
+  const { text: log, replaced = olderReplacedIn(log) } = await runJob(context, rule, task.verb, change, limitMs);
   const title = task.verb === "backup" ? `Back up ${system.name}` : `Restore ${system.name} from ${task.from}`;
-  return { system: system.name, title, ...task, log, text: log };
+  return { system: system.name, title, ...task, log, text: log, ...(replaced && { replaced }) };
 }
 
 /** The names of kvstore's backups on the CronJob's PVC, which only a pod can read. They are not checked. */
@@ -58,7 +56,7 @@ export async function listByJob(context: BackupContext, rule: RestoreRule): Prom
     if (!mount) throw new CliError(`cronjob/${rule.cronJob} mounts no PVC.`);
     return { command: ["node", "-e", LIST_FILES], args: [mount.mountPath] };
   };
-  const log = await runJob(context, rule, "list", change, context.timeoutMs);
+  const { text: log } = await runJob(context, rule, "list", change, context.timeoutMs);
   const [line] = /^\[.*\]$/m.exec(log) ?? [];
   if (!line) throw new CliError(`The job printed no list. ${log}`);
   return (JSON.parse(line) as string[]).filter((name) => name.endsWith(".kvbackup"));
@@ -72,7 +70,7 @@ async function runJob(
   verb: string,
   change: ContainerChange,
   limitMs = Infinity,
-): Promise<string> {
+): Promise<JobReport> {
   const { kube, namespace, log } = context;
   const job = jobFrom(await kube.get(cronJobs, cronJob, { namespace }), verb, change);
   const name = nameOf(await kube.create(jobs, job, { namespace }));
@@ -121,18 +119,37 @@ function jobFrom({ metadata, spec }: CronJob, verb: string, change: ContainerCha
   };
 }
 
+interface JobReport {
+  /** All that the job has printed, without its progress. */
+  readonly text: string;
+  /** How far it has got. */
+  readonly progress: string | undefined;
+  /** The file in which a restore has saved what it replaced. */
+  readonly replaced: string | undefined;
+}
+
+function reportIn(log: string): JobReport {
+  const lines = log.split("\n").map((line) => ({ line, ...parsePodLine<Partial<JobReport>>(line) }));
+  const texts = lines.filter(({ progress }) => progress === undefined).map(({ line, result }) => result?.text ?? line);
+  return {
+    text: texts.join("\n").trim(),
+    progress: lines.findLast(({ progress }) => progress !== undefined)?.progress,
+    replaced: lines.findLast(({ result }) => result)?.result?.replaced,
+  };
+}
+
 /** Resolves with the job's output. Rejects with the output if the job failed. */
-async function outcomeOf(context: BackupContext, name: string, limitMs: number): Promise<string> {
+async function outcomeOf(context: BackupContext, name: string, limitMs: number): Promise<JobReport> {
   const { kube, namespace, log, timeoutMs = 600_000 } = context;
   const startedAt = performance.now();
   let hasStarted = false;
-  const output = async (): Promise<string> => (await logOf(kube, namespace, name)).replace(PROGRESS, "").trim();
+  const output = async (): Promise<JobReport> => reportIn(await logOf(kube, namespace, name));
   let shown: string | undefined;
   for (let polls = 0; ; polls++) {
     const job = await kube.get(jobs, name, { namespace });
     if (trueCondition(job, "Complete")) return output();
     const failed = trueCondition(job, "Failed");
-    if (failed) throw new CliError(`job/${name} failed: ${failed.message ?? failed.reason}\n${await output()}`);
+    if (failed) throw new CliError(`job/${name} failed: ${failed.message ?? failed.reason}\n${(await output()).text}`);
     const waitedMs = performance.now() - startedAt;
     if (!hasStarted && waitedMs > timeoutMs) {
       await requireStarted(context, name, timeoutMs);
@@ -143,7 +160,7 @@ async function outcomeOf(context: BackupContext, name: string, limitMs: number):
         `job/${name} did not end within ${limitMs / 1000} s. It goes on: kubectl logs -n ${namespace} job/${name}`,
       );
     if (polls % POLLS_PER_READ === 0) {
-      const latest = [...(await logOf(kube, namespace, name).catch(() => "")).matchAll(PROGRESS)].at(-1)?.[1];
+      const latest = (await output().catch(() => undefined))?.progress;
       if (latest !== undefined && latest !== shown) log(latest);
       shown = latest ?? shown;
     }

@@ -1,10 +1,10 @@
 /** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
 import { basename, join } from "node:path";
 import type { BackupContext, BackupModule, BackupResult, Loss, Restart } from "@coracle/backup";
-import { type FetchResult, fetchBackup, openBackups, type RestoreResult } from "@coracle/backup/archive";
+import { type FetchResult, fetchBackup, openBackups, type RestoreResult, storeOf } from "@coracle/backup/archive";
 import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
-import { CliError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { findLosses } from "../losses/find.ts";
@@ -14,6 +14,7 @@ import { fetchFromAgent, runInAgent } from "./agent-command.ts";
 import { backupSystemOf, type Selection, withinTimeout } from "./archive.ts";
 import { findLocalBackup } from "./folders.ts";
 import { runBackupJob } from "./jobs.ts";
+import { recordRestore, runningStoreOf } from "./lineage.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
 import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
@@ -64,7 +65,8 @@ async function planLocal(inputs: RestoreInputs): Promise<RestorePlan> {
   return planFolder(inputs, await findLocalBackup(clusterRef.home, deployment.system, from, origin));
 }
 
-async function planFolder(inputs: RestoreInputs, folder: string): Promise<RestorePlan> {
+/** `origin` is the store and the moment that the folder was rebuilt from, if it comes from an archive. */
+async function planFolder(inputs: RestoreInputs, folder: string, origin: Selection = {}): Promise<RestorePlan> {
   const { deployment, step, only, selection, isForced } = inputs;
   const module = (await backupModuleOf(deployment.system)) as BackupModule;
   const options = { folder, only, shard: selection.shard, isForced };
@@ -72,15 +74,24 @@ async function planFolder(inputs: RestoreInputs, folder: string): Promise<Restor
     name: folder,
     findings: [],
     losses: await step(CHECK_TITLE, (context) => findLosses(deployment, context, { kind: "restore", ...options })),
-    run: async (context, present) => ({ result: await module.restore(context, { ...options, ...present }) }),
+    async run(context, present) {
+      const result = await module.restore(context, { ...options, ...present });
+      // One pod that rejoins the others begins no new history.
+      if (only === undefined) await recordRestore(deployment, context, { ...origin, ...shardOf(selection) });
+      return { result };
+    },
   };
 }
+
+const shardOf = ({ shard }: Selection): Selection => (shard === undefined ? {} : { shard });
 
 async function planUrl(inputs: RestoreInputs): Promise<RestorePlan> {
   const system = await backupSystemOf(inputs.deployment.system);
   using destination = await openBackups(inputs.from, namingOf(inputs.deployment.system));
+  const store = storeOf(destination, inputs.selection.store);
+  const runningStore = await runningStoreOf(inputs.deployment);
   return await planRebuilt(inputs, destination.url, ({ log }, target) =>
-    fetchBackup(system, { ...inputs.selection, ...target, destination, log }),
+    fetchBackup(system, { ...inputs.selection, ...target, store, runningStore, destination, log }),
   );
 }
 
@@ -95,8 +106,8 @@ async function planRebuilt(inputs: RestoreInputs, url: string, fetch: Fetch): Pr
   const fetched = await inputs.step(`Fetch the backup from ${url}`, (context) =>
     withinTimeout(inputs.timeoutMs, (signal) => fetch(context, { folder, scratch, signal })),
   );
-  const plan = await planFolder(inputs, folder);
   const { store, timeMs } = fetched;
+  const plan = await planFolder(inputs, folder, { store, toTimeMs: timeMs });
   return {
     ...plan,
     name: momentIn(url, timeMs),
@@ -170,6 +181,10 @@ const archivedAt = ({ url, store, timeMs }: NonNullable<RestoreResult["undo"]>):
 /** Only a Job sees the volume with the backups. It checks the backup itself, and saves what it replaces beside it. */
 async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
   const { deployment, step, from, selection, isForced, isDryRun } = inputs;
+  if (inputs.skipsBackup)
+    throw usageError(
+      "--no-backup does not apply: a restore from the backup volume always keeps what it replaces. Nothing was changed.",
+    );
   const flags = [
     ...(selection.shard === undefined ? [] : ["--shard", String(selection.shard)]),
     ...(isForced ? ["--force"] : []),
@@ -186,8 +201,8 @@ async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
     ...(restart && restart.losses.length > 0 && { losses: restart.losses }),
     async run(context) {
       await restart?.run(context);
-      const result = await runJob(context);
-      const [, file] = /^What was there before: (.+)$/m.exec(result.text) ?? [];
+      const { replaced: file, ...result } = await runJob(context);
+      await recordRestore(deployment, context, shardOf(selection));
       return { result, ...(file && { replaced: { location: "the backup volume", args: ["--from", basename(file)] } }) };
     },
   };

@@ -1,5 +1,6 @@
 /** Checks the options of `coracle restore`, and decides where the backup comes from. Needs no cluster. */
-import { isDestinationUrl, parseDestination, parseTime } from "@coracle/backup/archive";
+import { readdir, stat } from "node:fs/promises";
+import { isDestinationUrl, locateArchive, parseDestination, parseTime } from "@coracle/backup/archive";
 import { defined } from "@coracle/base";
 import { type CliError, usageError } from "../errors.ts";
 import type { Home } from "../home.ts";
@@ -34,6 +35,8 @@ export type RestoreSource = "local" | "job" | "url" | "agent";
 export interface RestoreRequest {
   readonly source: RestoreSource;
   readonly from: string;
+  /** No backup is named. With an agent, `source` and `from` then give way to the newest of all sources. */
+  readonly isLatest: boolean;
   readonly selection: Selection;
   readonly only: string | undefined;
   readonly isForced: boolean;
@@ -49,15 +52,13 @@ const refusal = (reason: string): CliError => usageError(`${reason} Nothing was 
 export async function restoreRequestOf(home: Home, system: System, flags: RestoreFlags): Promise<RestoreRequest> {
   const { toTime, store, only, backupKey } = flags;
   const [destinationFlag] = Object.keys(defined({ "--to-time": toTime, "--store": store, "--backup-key": backupKey }));
-  const { from = destinationFlag ? "agent" : "latest" } = flags;
-  if (from === "") throw refusal("--from is empty.");
-  const source = sourceOf(home, system, from);
-  if (source === "url") parseDestination(from);
+  const isLatest = (flags.from ?? "latest") === "latest" && toTime === undefined && store === undefined;
+  const { from: named = destinationFlag ? "agent" : "latest" } = isLatest ? { from: undefined } : flags;
+  if (named === "") throw refusal("--from is empty.");
+  const { source, from } = await locate(home, system, named, destinationFlag !== undefined);
   if (destinationFlag && (source === "local" || source === "job"))
     throw refusal(`${destinationFlag} needs a destination (--from URL, or no --from), but ${from} is a single backup.`);
   if (only !== undefined && system.restore) throw refusal(`${system.name} can't be restored pod by pod.`);
-  if (flags.backup === false && source === "job")
-    throw refusal("--no-backup does not apply: a restore from the backup volume always keeps what it replaces.");
   const selection = defined({
     store,
     shard: shardOf(system, flags.shard),
@@ -67,6 +68,7 @@ export async function restoreRequestOf(home: Home, system: System, flags: Restor
   return {
     source,
     from,
+    isLatest,
     selection,
     only,
     isForced: flags.force === true,
@@ -77,6 +79,31 @@ export async function restoreRequestOf(home: Home, system: System, flags: Restor
   };
 }
 
+/** What is at a path decides, not how it is spelled: a path may lead into an archive, and a URL to a single backup. */
+async function locate(
+  home: Home,
+  system: System,
+  from: string,
+  needsArchive: boolean,
+): Promise<Pick<RestoreRequest, "source" | "from">> {
+  const source = sourceOf(home, system, from);
+  const isPath = source === "local" && (existingPath(home, from) !== undefined || from.includes("/"));
+  if (source !== "url" && !isPath) return { source, from };
+  const address = parseDestination(isPath ? (existingPath(home, from) ?? from) : from);
+  if (address.kind === "bucket") return { source, from };
+  const archive = { source: "url", from: address.url } as const;
+  if (await locateArchive(address.url, system.name)) return archive;
+  if (system.backup && (await mayBeSingleBackup(address.path))) return { source: "local", from: address.path };
+  return source === "url" || needsArchive ? archive : { source, from };
+}
+
+/** A single backup is a file, or a folder of files. */
+async function mayBeSingleBackup(path: string): Promise<boolean> {
+  const entries = await readdir(path, { withFileTypes: true }).catch(() => undefined);
+  if (entries) return entries.some((entry) => entry.isFile() && !entry.name.startsWith("."));
+  return (await stat(path).catch(() => undefined))?.isFile() ?? false;
+}
+
 function sourceOf(home: Home, { restore, backup }: System, from: string): RestoreSource {
   if (from === "agent") return "agent";
   // The Job can also load a dump from a running Redis.
@@ -85,7 +112,7 @@ function sourceOf(home: Home, { restore, backup }: System, from: string): Restor
   if (!restore) return "local";
   if (!backup) return "job";
   if (existingPath(home, from) !== undefined) return "local";
-  const isOnVolume = !/^[./]/.test(from) || restore.args.some((path) => from.startsWith(`${path}/`));
+  const isOnVolume = !/^[.~/]/.test(from) || restore.args.some((path) => from.startsWith(`${path}/`));
   return isOnVolume ? "job" : "local";
 }
 

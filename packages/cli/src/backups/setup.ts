@@ -1,10 +1,14 @@
 /** Checks the `--backup-*` options of `up`, and merges them with the installed settings. Changes nothing. */
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isBackupError } from "@coracle/backup";
 import {
   checkEncryption,
   checkSchedule,
   generateKeyFile,
+  isDestinationUrl,
+  locateArchive,
+  mayBeArchivePart,
   openDestination,
   parseDestination,
   parseRecipients,
@@ -52,9 +56,10 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
   if (backupTrial !== undefined && backupTrial !== "off") checkSchedule(backupTrial);
   if (backupSchedule !== undefined) checkSchedule(backupSchedule);
   if (backupRetention !== undefined) parseRetention(backupRetention);
-  if (backupClaim !== undefined && !backupTo?.startsWith("file:"))
+  if (backupClaim !== undefined && (backupTo === undefined || parseDestination(backupTo).kind !== "folder"))
     throw refusal("--backup-claim needs --backup-to file:///PATH, the path at which the PVC is to be mounted.");
   const destination = backupTo === undefined ? undefined : destinationOf(backupTo, backupClaim, facts);
+  if (destination) await refuseArchivePart(system, destination.settings, facts);
   const base = destination?.settings ?? facts.installed;
   if (!base) throw refusal(`${system.name} has no destination for backups yet. Name one with --backup-to URL.`);
   const key = backupKey === undefined ? undefined : await keyIn(backupKey, facts.installed);
@@ -78,6 +83,9 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
 
 function destinationOf(url: string, claim: string | undefined, facts: SetupFacts): Setup {
   const destination = parseDestination(url);
+  // A single word is more likely a bucket's name or a mistyped `off`.
+  if (!isDestinationUrl(url) && !/^[.~]|\//.test(url) && !existsSync(url))
+    throw refusal(`There is no folder ${url}. Write ./${url} for a new one, or s3://${url} for a bucket.`);
   if (destination.kind === "folder") return { settings: folderSettings(destination, claim, facts) };
   const { env, clusterDir } = facts;
   // The agent must write where `restore --from URL` will look in this shell.
@@ -90,6 +98,21 @@ function destinationOf(url: string, claim: string | undefined, facts: SetupFacts
     ...defined({ AWS_REGION: env.AWS_REGION || env.AWS_DEFAULT_REGION || undefined }),
   };
   return { settings: { variables }, credentials: credentialsIn(facts) };
+}
+
+/** A second archive inside the first would hide the earlier backups from every restore. */
+async function refuseArchivePart(
+  system: System,
+  settings: AgentSettings,
+  { installed, env }: SetupFacts,
+): Promise<void> {
+  const url = urlOf(settings);
+  const isInstalled = installed !== undefined && urlOf(installed) === url;
+  if (isInstalled || settings.claim !== undefined || !mayBeArchivePart(url, system.name)) return;
+  const part = await locateArchive(url, system.name, { env, timeoutMs: PROBE_TIMEOUT_MS });
+  const root = part?.url.replace(/\/installations\/[^/?]+\/?(?=\?|$)/, "");
+  if (root !== undefined && root !== parseDestination(url).url)
+    throw refusal(`${url} is a part of an archive. To go on with that archive, use --backup-to ${quoted(root)}.`);
 }
 
 function folderSettings(

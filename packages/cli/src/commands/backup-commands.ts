@@ -25,7 +25,7 @@ export const upCommand: CommandDefinition = {
     { flags: "--force", description: "apply the manifests even over what Helm, Argo CD or Flux manages" },
     {
       flags: "--backup-to <url>",
-      description: "back up to s3://BUCKET/PREFIX or file:///FOLDER from now on; off ends that",
+      description: "back up to s3://BUCKET/PREFIX or a folder from now on; off ends that",
     },
     {
       flags: "--backup-key <file>",
@@ -100,7 +100,7 @@ export const backupCommands: readonly CommandDefinition[] = [
       release,
       {
         flags: "--from <name>",
-        description: "a backup's name or path, a destination's URL, or agent for the installed one (default latest)",
+        description: "a backup's name or path, a destination's path or URL, or agent (default latest: the newest)",
       },
       { flags: "--to-time <time>", description: "go back to this moment of the destination (RFC 3339, with a zone)" },
       store,

@@ -4,6 +4,7 @@ import {
   type BackupListing,
   listBackups,
   openBackups,
+  storeOf,
   type VerifyResult,
   verifyBackups,
 } from "@coracle/backup/archive";
@@ -96,9 +97,10 @@ async function readDestination(
   { home, release }: CommandContext,
   system: System,
   url: string,
-  { verb, ...query }: Query,
+  { verb, ...named }: Query,
 ): Promise<Answer> {
   using destination = await openBackups(url, { system: system.name, name: release });
+  const query = { ...named, store: storeOf(destination, named.store) };
   return await runStep<Answer>(`${TITLES[verb]} ${destination.url}`, async (log) => {
     if (verb === "list") return listBackups(system.name, { ...query, destination });
     const scratch = await scratchFolder(home);

@@ -1,18 +1,19 @@
 /** `coracle restore`: finds and checks the backup, shows what would be lost, asks, keeps a copy, and restores. */
-import { ifFound, isPodReady } from "@coracle/kube";
-import type { StatefulSet } from "kubernetes-types/apps/v1.js";
+import { isDestinationUrl } from "@coracle/backup/archive";
 import { findAgent } from "../backups/agent.ts";
+import { findLatest } from "../backups/latest.ts";
 import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from "../backups/restore-plan.ts";
 import { type RestoreFlags, restoreRequestOf } from "../backups/restore-request.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
-import { getCurrent, namespaceOf, ofKind, podsOf, refOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, refOf } from "../deployment.ts";
 import { type CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { coracleCommand, quoted, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
+import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
@@ -31,11 +32,11 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   await requireInstalled(call, deployment);
   // A chart may have left out the CronJob.
   const source = request.source === "job" && !deployment.system.restore ? "local" : request.source;
-  const inputs = { ...request, source, clusterRef: call, deployment, step: stepsOf(call, deployment) };
-  if (request.from === "latest" && (await findAgent(deployment).catch(ignoring("forbidden"))))
-    process.stderr.write(
-      "This does not read the backup agent's destination. For that, use --from agent or --to-time.\n",
-    );
+  const requested = { ...request, source, clusterRef: call, deployment, step: stepsOf(call, deployment) };
+  const agent = request.isLatest ? await findAgent(deployment).catch(ignoring("forbidden")) : undefined;
+  const latest = agent && (await findLatest(requested, agent, (from) => commandFrom(call, requested, from)));
+  if (latest) process.stderr.write(`${latest.reason}\n`);
+  const inputs = { ...requested, ...(latest && { source: latest.source, from: latest.from }) };
   const plan = await planRestore(inputs);
   const target = `${scopeIn(titleOf(deployment.system))} in namespace ${namespaceOf(deployment)}`;
   if (request.isDryRun) return showDryRun(call, inputs, plan, target);
@@ -101,8 +102,8 @@ interface Copies {
 }
 
 /**
- * If all pods are ready, the data is readable, and a failed copy has another cause, such as a full disk here. Then the
- * restore stops. A broken system is what a restore is for, so there it goes on.
+ * The restore stops if a copy could have been made: a member is ready, or the cause is on this machine, such as a full
+ * disk. A system that can't be read is what a restore is for, so there it goes on.
  */
 async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: RestorePlan): Promise<Copies> {
   const { deployment, step } = inputs;
@@ -111,7 +112,8 @@ async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: Re
   return step("Keep what is replaced", async (context) => {
     const kept = await keepCopies(call, deployment, context, losses, {
       deletesKeys: call.options.deleteKeys === true,
-      requiresBackup: await isHealthy(deployment),
+      requiresBackup: await hasReadyMember(deployment, context),
+      stopsAtLocalFailure: true,
     });
     const { folder, isIncomplete } = kept.find(({ kind }) => kind === "data") ?? {};
     if (folder === undefined) return { kept, isMissing: losses.some(({ kind }) => kind !== "keys") };
@@ -121,13 +123,11 @@ async function keepPresent(call: CommandContext, inputs: RestoreInputs, plan: Re
   });
 }
 
-/** An interrupted restore leaves StatefulSets without replicas, while pods such as Redis or a sidecar stay ready. */
-async function isHealthy(deployment: SystemDeployment): Promise<boolean> {
-  const pods = await podsOf(deployment);
-  const sets = await Promise.all(
-    ofKind(deployment, "StatefulSet").map((item) => getCurrent<StatefulSet>(deployment, item).catch(ifFound)),
-  );
-  return pods.length > 0 && pods.every(isPodReady) && sets.every((set) => set?.spec?.replicas !== 0);
+/** The same command with a named backup. Only an archive takes a key. */
+function commandFrom({ home, options }: CommandContext, { deployment }: RestoreInputs, from: string): string {
+  const isArchive = from === "agent" || isDestinationUrl(from);
+  const words = wordsOf({ ...options, from, ...(!isArchive && { backupKey: undefined }) });
+  return `${coracleCommand(home)} restore ${[deployment.system.name, ...words].map(quoted).join(" ")}`;
 }
 
 function undoCommand(call: CommandContext, { deployment }: RestoreInputs, { args }: Replaced): string {

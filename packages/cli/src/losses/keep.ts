@@ -1,7 +1,7 @@
 /** Makes a destructive command undoable: saves what `findLosses` has found, before it goes. */
 import { readdir, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import type { BackupContext, Loss, SaveOptions } from "@coracle/backup";
+import { type BackupContext, isLocalFailure, type Loss, type SaveOptions } from "@coracle/backup";
 import { syncPath } from "@coracle/base/files";
 import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { refOf, type SystemDeployment } from "../deployment.ts";
@@ -27,6 +27,8 @@ export interface KeepOptions {
   readonly deletesKeys?: boolean;
   /** Rejects if the data can't be saved. By default that is a warning, since the system may be broken. */
   readonly requiresBackup?: boolean;
+  /** Rejects if the data can't be saved for a reason on this machine, such as a full disk. */
+  readonly stopsAtLocalFailure?: boolean;
   /** Whether a copy that lacks a shard will do. Default: true, since a restore may be what brings that shard back. */
   readonly allowMissingSlots?: boolean;
 }
@@ -42,7 +44,7 @@ export async function keepCopies(
   deployment: SystemDeployment,
   context: BackupContext,
   losses: readonly Loss[],
-  { skipsBackup, deletesKeys, requiresBackup, allowMissingSlots = true }: KeepOptions = {},
+  { skipsBackup, deletesKeys, requiresBackup, stopsAtLocalFailure, allowMissingSlots = true }: KeepOptions = {},
 ): Promise<readonly Kept[]> {
   const { name } = deployment.system;
   const kept: Kept[] = [];
@@ -58,7 +60,7 @@ export async function keepCopies(
       kept.push(await keepData(clusterRef, deployment, context, { withKeys: !deletesKeys, allowMissingSlots }));
   } catch (cause) {
     const problem = `The present data of ${name} could not be backed up: ${(cause as Error).message}`;
-    if (requiresBackup)
+    if (requiresBackup || (stopsAtLocalFailure && isLocalFailure(cause)))
       throw new CliError(`${problem}\nNothing was changed. To go on without a copy, add --no-backup`, { cause });
     process.stderr.write(`${problem}\n`);
   }

@@ -66,6 +66,20 @@ it.each([
   expect(kube.delete).toHaveBeenCalledTimes(deletions);
 });
 
+it.each([
+  ["JSON lines", '{"progress":"a"}\n{"text":"7 keys","replaced":"/backup/r"}', "7 keys"],
+  ["the sentences of 0.2.0", "progress: a\nWhat was there before: /backup/r", "What was there before: /backup/r"],
+])("learns from %s where a restore has saved what it replaced", async (_title, printed, text) => {
+  const kube = {
+    get: async () => ({ spec, status: complete }),
+    create: async (_, job) => job,
+    list: async () => ({ items: [{}] }),
+    logs: async () => [Buffer.from(printed)],
+  };
+  const result = await runBackupJob({ kube, log() {} }, system, { verb: "restore", from: "a" }, []);
+  expect(result).toMatchObject({ text, replaced: "/backup/r" });
+});
+
 it("lists the complete backups on the CronJob's PVC", async () => {
   const mountPath = tempDir();
   for (const name of ["a.kvbackup", "a.kvbackup.sha256", "b.kvbackup.partial"])

@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { generateKeyFile } from "@coracle/backup/archive";
 import { describe, expect, it } from "vitest";
@@ -30,12 +30,22 @@ describe("restore", () => {
     ["kvstore", { from: "latest", toTime: TIME }, /--to-time needs a destination/],
     ["kvstore", { toTime: "2026-01-01T00:00:00" }, /zone/],
     ["kvstore", { only: "kvstore-0" }, /pod by pod/],
-    ["kvstore", { backup: false }, /--no-backup does not apply/],
     ["kvstore", { shard: "" }, /--shard is empty/],
     ["mezo", { from: "" }, /--from is empty/],
     ["mezo", { shard: "1" }, /no shards/],
     ["mezo", { backupKey: "mistyped.key" }, /does not exist/],
   ])("of %s refuses %o", (name, flags, message) => expect(request(name, flags)).rejects.toThrow(message));
+
+  it("goes by what is at a path, and not by its spelling", async () => {
+    const [archive, single] = [tempDir(), tempDir()];
+    mkdirSync(join(archive, "kvstore/s1/catalogue"), { recursive: true });
+    writeFileSync(join(single, "a.kvbackup"), "");
+    for (const from of [archive, join(archive, "kvstore"), relative(".", join(archive, "kvstore/s1"))])
+      for (const flags of [{}, { toTime: TIME }])
+        expect((await request("kvstore", { from, ...flags })).source).toBe("url");
+    expect(await request("kvstore", { from: `file://${single}` })).toMatchObject({ source: "local", from: single });
+    await expect(request("kvstore", { from: single, toTime: TIME })).rejects.toThrow("is a single backup");
+  });
 });
 
 describe("up", () => {
@@ -61,6 +71,7 @@ describe("up", () => {
     [{ backupTo: "file:///home/cluster/a" }, {}, /deleted with the cluster/],
     [{ backupTo: "file:///a", backupSchedule: "nightly" }, {}, /nightly/],
     [{ backupTo: "file:///a", backupKey: "AGE-SECRET-KEY-1X" }, {}, /not the key itself/],
+    [{ backupTo: "of" }, {}, /no folder of/],
     [{ backupRetention: "7d" }, {}, /no destination/],
   ])("refuses %o with %o", (flags, facts, message) => expect(setup(flags, facts)).rejects.toThrow(message));
 
@@ -70,6 +81,15 @@ describe("up", () => {
     await expect(setup({ backupKey }, { installed })).rejects.toThrow(installed.variables.BACKUP_RECIPIENTS);
     writeFileSync(backupKey, await generateKeyFile());
     expect((await setup({ backupKey }, { installed })).settings).not.toEqual(installed);
+  });
+
+  it("takes the path of an archive, and names that archive if it is given a part", async () => {
+    const archive = tempDir();
+    mkdirSync(join(archive, "chain/s1/catalogue"), { recursive: true });
+    expect((await setup({ backupTo: archive })).settings.folder).toBe(archive);
+    await expect(setup({ backupTo: join(archive, "chain") })).rejects.toThrow(
+      new RegExp(`--backup-to '?file://${archive}'?\\.`),
+    );
   });
 
   it("keeps the settings that are not given, and gives the agent only the public key", async () => {

@@ -5,7 +5,7 @@ import { planRestore } from "../../src/backups/restore-plan.ts";
 import { tempDir } from "../temp-dir.ts";
 
 /** Plans a forced restore of damaged members, whose Jobs end with `outcome`. */
-function plan(outcome: string, events: string[]) {
+function plan(outcome: string, events: string[], flags = {}) {
   const backup = join(tempDir(), "backup.mjs");
   const restart = `{ losses: [{ kind: "unsafe" }], run: async ({ kube }) => kube.delete() }`;
   writeFileSync(backup, `export const planRestart = async () => (${restart});`);
@@ -23,7 +23,7 @@ function plan(outcome: string, events: string[]) {
   };
   const context = { kube, log() {} };
   const deployment = { system: { backup, restore: { args: [] } } };
-  const request = { source: "job", from: "a", selection: {}, isForced: true };
+  const request = { source: "job", from: "a", selection: {}, isForced: true, ...flags };
   return { context, planned: planRestore({ ...request, deployment, step: (_, run) => run(context) }) };
 }
 
@@ -34,6 +34,10 @@ it("checks the backup, and tells the losses, before it deletes the PVCs of damag
   expect(losses).toEqual([{ kind: "unsafe" }]);
   await run(context);
   expect(events).toEqual(["--from a --force --check", "delete PVCs", "--from a --force"]);
+});
+
+it("refuses --no-backup, since the job always keeps what it replaces", async () => {
+  await expect(plan("Complete", [], { skipsBackup: true }).planned).rejects.toThrow("--no-backup does not apply");
 });
 
 it("deletes none if the backup fails its check", async () => {

@@ -5,13 +5,14 @@ import {
   type BackupContext,
   type BackupResult,
   copyOutput,
+  isLocalFailure,
   type SaveKeysOptions,
   type SaveOptions,
   saveFolder,
 } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { checkedJson } from "@coracle/base/integrity";
-import { isKubeError, nameOf } from "@coracle/kube";
+import { isKubeError, isPodReady, nameOf } from "@coracle/kube";
 import type { ChainTip } from "../copies/chain-stream.ts";
 import { BlockchainError, messageOf } from "../errors.ts";
 import { targetOf } from "../names.ts";
@@ -50,6 +51,9 @@ export async function save(context: BackupContext, { parent, withKeys }: SaveOpt
   return { ...saved, withKeys, text };
 }
 
+export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
+  (await findMembers(context)).some(({ pod }) => pod !== undefined && isPodReady(pod));
+
 /** Adds a line to `failures` for each node that it passes over. */
 async function saveChain(context: BackupContext, draft: string, failures: string[]): Promise<ChainTip> {
   const chains = await chainsOf(context, await findMembers(context));
@@ -60,6 +64,7 @@ async function saveChain(context: BackupContext, draft: string, failures: string
       requireSuccess(name, await copyOutput(context, pod, ["blockchain", "backup"], join(draft, FILES.chain)));
       return await checkBlocks(draft, draft, context.log);
     } catch (error) {
+      if (isLocalFailure(error)) throw error;
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
     }
   }

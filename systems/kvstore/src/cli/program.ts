@@ -198,14 +198,19 @@ function addRestore(command: Command): void {
         const facts = await (await import("./restore.ts")).checkSource(source);
         return print(flags.json ? JSON.stringify(facts) : describeChecked(facts));
       }
+      const { progressLine, wantsJsonLines } = await import("@coracle/backup");
+      const isForCoracle = wantsJsonLines(process.env);
       const result = await withProgress(
-        (line) => void process.stderr.write(`${line}\n`),
+        // An earlier `coracle` knows progress by its prefix.
+        (step) => void process.stderr.write(`${isForCoracle ? progressLine(step) : `progress: ${step}`}\n`),
         async (progress) =>
           dataDir === undefined
             ? (await import("./restore.ts")).restore({ ...source, progress, target: targetOf(command), replace })
             : (await import("./restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
       );
-      print(flags.json ? JSON.stringify(result) : describeRestore(result));
+      const text = describeRestore(result);
+      if (isForCoracle) print(JSON.stringify({ ...result, text }));
+      else print(flags.json ? JSON.stringify(result) : text);
     });
 }
 

@@ -30,14 +30,14 @@ export class RestoreProgress {
   }
 }
 
-/** Runs the restore, and writes a line every few seconds. `coracle restore` recognizes the prefix `progress:`. */
+/** Runs the restore, and reports its step every few seconds. */
 export async function withProgress<T>(
   write: (line: string) => void,
   run: (progress: RestoreProgress) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
   const progress = new RestoreProgress(signal);
-  const timer = setInterval(() => write(`progress: ${progress.step}`), REPORT_EVERY_MS);
+  const timer = setInterval(() => write(progress.step), REPORT_EVERY_MS);
   try {
     return await run(progress);
   } finally {

@@ -3,7 +3,7 @@
  */
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
+import { type BackupContext, copyOutput, isLocalFailure, saveFolder } from "@coracle/backup";
 import { checkedJson } from "@coracle/base/integrity";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -57,6 +57,9 @@ export async function save(
   };
 }
 
+export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
+  (await runningValidators(context)).some(isPodReady);
+
 /** Prefers ready validators, because the others have fewer blocks. */
 async function sourcePods(context: BackupContext): Promise<readonly Pod[]> {
   const running = await runningValidators(context);
@@ -77,6 +80,7 @@ async function copyFromAny(
     try {
       return await copy(name);
     } catch (error) {
+      if (isLocalFailure(error)) throw error;
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
     }
   }

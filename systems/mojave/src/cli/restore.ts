@@ -1,6 +1,8 @@
 /** `mojave-sequencer restore` and `compare-backup`. The last line that each prints is its result, in JSON. */
+
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { progressLine, wantsJsonLines } from "@coracle/backup";
 import { pause } from "@coracle/base/async";
 import { addressOfKey, fromHex, toHex } from "@coracle/evm";
 import { type ComparedBackup, compare, FORCE_ADVICE, findCommitments, missingCommitment } from "../backup/compare.ts";
@@ -47,7 +49,7 @@ export async function runRestore(settings: RestoreSettings): Promise<void> {
         committedBatch: settings.committedBatch,
         findLag: () => findLag(requireBitcoinAddress(settings)),
         timeoutMs: settings.timeout * 1000,
-        log: print,
+        log: (line) => print(wantsJsonLines(process.env) ? progressLine(line) : line),
       },
       node,
       records,

@@ -1,12 +1,13 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, saveFolder } from "@coracle/backup";
+import { type BackupContext, copyOutput, isLocalFailure, saveFolder } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { ownName, targetOf } from "../names.ts";
 import { checkBackup } from "./check.ts";
+import { runningPods } from "./cluster.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
 
@@ -44,6 +45,9 @@ export async function save(
   return { ...saved, text: [...failures, text, ...keys].join("\n") };
 }
 
+export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
+  (await runningPods(context)).some(isPodReady);
+
 /** Tries the pods in turn, until a copy passes the checks of a restore. `failures` say what was wrong with the others. */
 async function copyFromAny(context: BackupContext, pods: readonly string[], file: string) {
   const failures: string[] = [];
@@ -55,6 +59,7 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
       context.log("checking the copy");
       return { height: (await checkBackup(file)).height, failures };
     } catch (error) {
+      if (isLocalFailure(error)) throw error;
       failures.push(`${name} could not be copied: ${messageOf(error)}`);
     }
   }

@@ -1,0 +1,117 @@
+/** Reads every source of a system with a backup agent, so that a restore without `--from` takes the newest. */
+import { basename } from "node:path";
+import type { BackupContext } from "@coracle/backup";
+import type { BackupListing } from "@coracle/backup/archive";
+import { columns } from "@coracle/base/cli";
+import { installationIn, originOf } from "../backup-context.ts";
+import { namespaceOf } from "../deployment.ts";
+import { CliError } from "../errors.ts";
+import { quoted } from "../hints.ts";
+import { hasReadyMember } from "../losses/members.ts";
+import { ignoring } from "../objects.ts";
+import { type Agent, askAgent } from "./agent.ts";
+import { runInAgent } from "./agent-command.ts";
+import { withinTimeout } from "./archive.ts";
+import { type ArchiveState, type Candidate, chooseLatest, timeInName } from "./choose-latest.ts";
+import { backupsDir, backupsIn } from "./folders.ts";
+import { listByJob } from "./jobs.ts";
+import type { RestoreInputs } from "./restore-plan.ts";
+import { urlOf } from "./settings.ts";
+
+export interface Latest extends Pick<RestoreInputs, "source" | "from"> {
+  /** Says which backup is taken, and why. */
+  readonly reason: string;
+}
+
+/** A PVC that is lost would hold up the restore for as long as a pod may take to start. */
+const LIST_TIMEOUT_MS = 60_000;
+
+/** Rejects if a source can't be read, since it may have the newest. `commandFor` words a restore from one source. */
+export async function findLatest(
+  inputs: RestoreInputs,
+  agent: Agent,
+  commandFor: (from: string) => string,
+): Promise<Latest> {
+  const [archive, volume] = await inputs.step("Find the newest backup", (context) =>
+    Promise.allSettled([readArchive(inputs, agent, context), readVolume(inputs, context)]),
+  );
+  const backups = [...(volume.status === "fulfilled" ? volume.value : []), ...(await readFolders(inputs))];
+  const state = archive.status === "fulfilled" ? archive.value : UNREAD;
+  const choice = chooseLatest(state, backups);
+  const problems = [
+    ...(archive.status === "rejected" ? [`The archive can't be read: ${archive.reason.message}`] : []),
+    ...(volume.status === "rejected" ? [`The CronJob's PVC can't be read: ${volume.reason.message}`] : []),
+  ];
+  if (problems.length === 0 && "chosen" in choice) return { ...choice.chosen, reason: reasonFor(choice) };
+
+  const doubts = problems.length > 0 || "chosen" in choice ? problems : [choice.doubt];
+  const known = "chosen" in choice ? [choice.chosen, ...choice.others] : choice.others;
+  const rows = known.map(({ from, timeMs }) => [new Date(timeMs).toISOString(), commandFor(from)]);
+  if (archive.status === "rejected") rows.unshift(["unknown", commandFor(urlOf(agent.settings))]);
+  if (state.needsStore) rows.unshift(["lists the stores", commandFor("agent")]);
+  const advice = rows.length > 0 ? ` Name the backup:\n${columns(rows, { indent: "  " })}` : "";
+  throw new CliError(`${doubts.join("\n")}\nNothing was changed.${advice}`);
+}
+
+const UNREAD: ArchiveState = { newest: undefined, needsStore: false, isServing: false };
+
+function reasonFor({ chosen, others }: { readonly chosen: Candidate; readonly others: readonly Candidate[] }): string {
+  const text = ({ title, timeMs }: Candidate): string => `${title}, of ${new Date(timeMs).toISOString()}`;
+  return [
+    `The newest backup is ${text(chosen)}.`,
+    ...others.map((other) => `  Older: ${text(other)} (--from ${quoted(other.from)})`),
+    ...(chosen.source === "agent"
+      ? ["  It includes any mistake made until then. To go back further, add --to-time."]
+      : []),
+  ].join("\n");
+}
+
+/** An agent of 0.2.0 does not say which is the latest. */
+type Listing = Pick<BackupListing, "stores"> & {
+  readonly latest?: { readonly store: string; readonly timeMs: number } | null;
+};
+
+async function readArchive({ deployment, timeoutMs }: RestoreInputs, agent: Agent, context: BackupContext) {
+  const listing = await withinTimeout(timeoutMs, (signal) => runInAgent<Listing>({ agent, context, signal }, "list"));
+  const { stores, latest = onlyStoreIn(listing) } = listing;
+  const store = stores.find((each) => each.store === latest?.store);
+  const running = (await askAgent(agent).catch(() => undefined))?.store;
+  const title = `in the archive ${urlOf(agent.settings)}`;
+  return {
+    newest: latest ? { source: "agent", from: "agent", title, timeMs: latest.timeMs } : undefined,
+    needsStore: !latest && stores.some(({ restorableAtMs }) => restorableAtMs !== null),
+    isServing: running === latest?.store && (await hasReadyMember(deployment, context)),
+    emptySinceMs: store?.hasData === false ? store.ranges[0]?.fromMs : undefined,
+  } satisfies ArchiveState;
+}
+
+function onlyStoreIn({ stores }: Listing): Listing["latest"] {
+  const [only, ...others] = stores.some(({ hasData }) => hasData) ? stores.filter(({ hasData }) => hasData) : stores;
+  return only?.restorableAtMs && others.length === 0 ? { store: only.store, timeMs: only.restorableAtMs } : null;
+}
+
+/** Safety copies and incomplete backups have other prefixes than the system's name. */
+async function readVolume({ deployment: { system } }: RestoreInputs, context: BackupContext): Promise<Candidate[]> {
+  if (!system.restore) return [];
+  const timeoutMs = Math.min(context.timeoutMs ?? Infinity, LIST_TIMEOUT_MS);
+  const names = await listByJob({ ...context, timeoutMs }, system.restore).catch(ignoring("not-found"));
+  return (names ?? [])
+    .filter((name) => name.startsWith(`${system.name}-`) && timeInName(name) > 0)
+    .map((from) => ({ source: "job", from, title: "on the CronJob's PVC", timeMs: timeInName(from) }));
+}
+
+/** Safety copies are in another folder. Backups of other installations and namespaces are left out. */
+async function readFolders({ clusterRef, deployment }: RestoreInputs): Promise<Candidate[]> {
+  const { system } = deployment;
+  const here = await originOf(clusterRef, system, namespaceOf(deployment));
+  const withoutCluster = (origin: string): string | undefined => origin.split(" of ")[0];
+  const mayBeOurs = (origin: string): boolean =>
+    origin === "" ? installationIn(here) === undefined : withoutCluster(origin) === withoutCluster(here);
+  return (await backupsIn(backupsDir(clusterRef.home), system))
+    .filter(({ folder, origin }) => mayBeOurs(origin) && !folder.endsWith("-incomplete"))
+    .map(({ folder, origin }): Candidate => {
+      const timeMs = timeInName(basename(folder));
+      return { source: "local", from: folder, title: "on this machine", timeMs, isFromElsewhere: origin !== here };
+    })
+    .filter(({ timeMs }) => timeMs > 0);
+}
