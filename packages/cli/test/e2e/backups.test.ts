@@ -41,17 +41,20 @@ it("restores a moment in the agent's pod, and the command that it prints undoes 
   expect(await store("get a")).toBe("late");
 });
 
-it("does not replace readable data that it can't keep, and never takes a kept copy for the latest backup", async () => {
+it("does not replace readable data that it can't keep while one pod is pending, and never takes a kept copy for the latest backup", async () => {
   await store("put a last");
+  const restore = `coracle restore whitewater --from backups/${(await readdir(inHome("backups")))[0]} --yes`;
   await writeFile(inHome("kept"), "");
-  expect(await sh("coracle restore whitewater --yes")).toMatchObject({
+  await ok("kubectl cordon -l kubernetes.io/hostname && kubectl delete pod whitewater-4");
+  expect(await sh(restore)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("--no-backup"),
   });
   expect(await store("get a")).toBe("last");
   await rm(inHome("kept"));
-  const { undo } = await json("coracle restore whitewater --yes");
-  expect((await json("coracle restore whitewater --dry-run")).from).toContain(inHome("backups"));
+  await ok("kubectl uncordon -l kubernetes.io/hostname");
+  const { undo } = await json(restore);
+  expect((await json("coracle restore whitewater --dry-run --backup-key key")).from).toContain("my%20backups");
   await ok(`${undo} --yes`);
   expect(await store("get a")).toBe("last");
 });
