@@ -66,13 +66,10 @@ function reasonFor({ chosen, others }: { readonly chosen: Candidate; readonly ot
   ].join("\n");
 }
 
-/** An agent of 0.2.0 does not say which is the latest. */
-type Listing = Pick<BackupListing, "stores"> & {
-  readonly latest?: { readonly store: string; readonly timeMs: number } | null;
-};
-
 async function readArchive({ deployment, timeoutMs }: RestoreInputs, agent: Agent, context: BackupContext) {
-  const listing = await withinTimeout(timeoutMs, (signal) => runInAgent<Listing>({ agent, context, signal }, "list"));
+  const listing = await withinTimeout(timeoutMs, (signal) =>
+    runInAgent<BackupListing>({ agent, context, signal }, "list"),
+  );
   const { stores, latest = onlyStoreIn(listing) } = listing;
   const store = stores.find((each) => each.store === latest?.store);
   const running = (await askAgent(agent).catch(() => undefined))?.store;
@@ -85,7 +82,8 @@ async function readArchive({ deployment, timeoutMs }: RestoreInputs, agent: Agen
   } satisfies ArchiveState;
 }
 
-function onlyStoreIn({ stores }: Listing): Listing["latest"] {
+/** An agent of 0.2.0 does not say which is the latest. */
+function onlyStoreIn({ stores }: BackupListing): BackupListing["latest"] {
   const [only, ...others] = stores.some(({ hasData }) => hasData) ? stores.filter(({ hasData }) => hasData) : stores;
   return only?.restorableAtMs && others.length === 0 ? { store: only.store, timeMs: only.restorableAtMs } : null;
 }
