@@ -173,6 +173,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
     registry,
     clock,
     caPem: pki.caPem,
+    issueToken,
     options: {
       volumesDir: join(dir, "volumes"),
       apiServer,

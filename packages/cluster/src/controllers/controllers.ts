@@ -1,4 +1,5 @@
 import { rootCertificatesController, serviceAccountController } from "./accounts/controllers.ts";
+import { tokenSecretController } from "./accounts/token-secrets.ts";
 import { apiServiceController } from "./aggregation/availability.ts";
 import { autoscalerController } from "./autoscaler/controller.ts";
 import { cronJobController } from "./cronjob/controller.ts";
@@ -41,6 +42,7 @@ export const controllers: readonly ((context: ControllerContext) => Controller)[
   flowSchemaController,
   serviceAccountController,
   rootCertificatesController,
+  tokenSecretController,
   kubernetesServiceController,
   serviceRangeController,
   endpointsController,

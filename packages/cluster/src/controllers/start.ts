@@ -2,11 +2,11 @@ import type { ApiRegistry } from "../machinery/api-registry.ts";
 import { createEventRecorder } from "../machinery/events.ts";
 import type { Clock } from "../machinery/types.ts";
 import { controllers } from "./controllers.ts";
-import { type RunningController, runController } from "./harness/controller.ts";
+import { type ControllerContext, type RunningController, runController } from "./harness/controller.ts";
 import { withFieldManager } from "./harness/field-manager.ts";
 import { type ControllerSettings, resolveOptions } from "./options.ts";
 
-export interface ControllerDependencies {
+export interface ControllerDependencies extends Pick<ControllerContext, "issueToken"> {
   readonly registry: ApiRegistry;
   readonly clock: Clock;
   /** The cluster's root certificates in PEM. They are published in every namespace. */
@@ -23,10 +23,10 @@ export interface RunningControllers {
 
 /** Starts every controller. They only rely on the stored objects, so a restart is the same as a first start. */
 export function startControllers(dependencies: ControllerDependencies): RunningControllers {
-  const { clock, caPem, options } = dependencies;
+  const { clock, caPem, issueToken, options } = dependencies;
   const registry = withFieldManager(dependencies.registry);
   const record = createEventRecorder({ registry, clock });
-  const context = { registry, clock, caPem, record, options: resolveOptions(options) };
+  const context = { registry, clock, caPem, issueToken, record, options: resolveOptions(options) };
   const running = controllers.map((create) => runController(create(context), context));
   return {
     idle: () => allIdle(running),

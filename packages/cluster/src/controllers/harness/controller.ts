@@ -3,6 +3,7 @@
 import type { ApiRegistry } from "../../machinery/api-registry.ts";
 import { isStatus } from "../../machinery/errors.ts";
 import type { EventRecorder } from "../../machinery/events.ts";
+import type { IssuedToken, TokenRequest } from "../../machinery/token-request.ts";
 import type { Clock } from "../../machinery/types.ts";
 import type { ControllerOptions } from "../options.ts";
 import { WorkQueue } from "./queue.ts";
@@ -75,5 +76,7 @@ export interface ControllerContext {
   readonly record: EventRecorder;
   /** The cluster's root certificates in PEM. They are published in every namespace. */
   readonly caPem: string;
+  /** Without it, Secrets for service-account tokens stay empty. */
+  readonly issueToken?: ((request: TokenRequest) => Promise<IssuedToken>) | undefined;
   readonly options: ControllerOptions;
 }

@@ -53,7 +53,8 @@ export async function openWorld({ nodes = ["node-1"], dir, ...settings }: WorldO
     void failures.push(`${controller} ${key}: ${(error as Error).message}`);
   const options = { volumesDir, logFailure, replacementDelayMs: 0, ...settings };
   for (const name of nodes) await registry.create("nodes", nodeObject(name));
-  const controllers = startControllers({ registry, clock, caPem: "PEM", options });
+  const issueToken = async ({ serviceAccount }) => ({ token: `token of ${serviceAccount}`, expiresAt: "" });
+  const controllers = startControllers({ registry, clock, caPem: "PEM", issueToken, options });
   const record = createEventRecorder({ registry, clock });
   const context = { registry, clock, record, caPem: "PEM", options: resolveOptions(options) };
   const kubelet = new FakeKubelet(context);
