@@ -110,6 +110,8 @@ export interface BftOptions {
    * blocks, the validator watches as many more before it signs again. Default 0.
    */
   readonly watchedHeights?: number | undefined;
+  /** Asked at the start and at each tick. While it returns true, the validator follows the chain but signs nothing. */
+  readonly abstains?: (() => boolean) | undefined;
   /**
    * The node takes part up to the first block that reaches this height or time (in milliseconds since 1970). After that
    * it only sends blocks to its peers. `isDue` is asked after each block, for a halt that the application decides.

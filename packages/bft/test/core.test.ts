@@ -271,6 +271,15 @@ describe("a validator whose last-signed state may be outdated", () => {
     expect(votesIn(trial.step({ type: "allow-signing" }))).toMatchObject([{ type: "prevote", hash: undefined }]);
   });
 
+  it("signs nothing while its application has it abstain, even if the operator allows it", () => {
+    const trial = new Trial({ lastSeenSigning: 0 });
+    trial.step({ type: "abstain", abstains: true });
+    expect(votesIn(trial.step({ type: "allow-signing" }))).toEqual([]);
+    expect(votesIn(trial.step({ type: "timeout", timer: { height: 1, round: 0, step: "propose" } }))).toEqual([]);
+    const resumed = trial.step({ type: "abstain", abstains: false });
+    expect(votesIn(resumed)).toMatchObject([{ type: "prevote", hash: undefined }]);
+  });
+
   it("does not sign at heights that it signed before the chain's data was lost, and reports that once", () => {
     const signed = { height: 9, round: 0, step: 3, text: "", signature: "" };
     const trial = new Trial({ durable: { signed, votes: [], locked: undefined, valid: undefined } }).listen();

@@ -121,7 +121,7 @@ export class Core {
 
   /** False while double-signing protection holds this validator back; see `signer.ts`. */
   get maySign(): boolean {
-    return this.#node.signingState === "allowed";
+    return this.#node.signingState === "allowed" && !this.#node.abstains;
   }
 }
 
@@ -163,6 +163,10 @@ const INPUTS: {
     context.node.signingState = "allowed";
     if (!context.node.hasBegun) begin(context);
     castMissedNilVotes(context);
+  },
+  abstain: (context, { abstains }) => {
+    context.node.abstains = abstains;
+    if (context.node.hasBegun) castMissedNilVotes(context);
   },
 };
 

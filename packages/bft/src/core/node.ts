@@ -68,6 +68,8 @@ export interface Node {
   ownVotes: readonly Vote[];
   /** `allowed`: may sign. `syncing`: catches up after a start. `stale`: its sign state may be old (`signer.ts`). */
   signingState: "allowed" | "syncing" | "stale";
+  /** Whether the application keeps this validator from signing, whatever `signingState` says. */
+  abstains?: boolean;
   /** Whether this node takes part in rounds. It does not while it syncs after a start. */
   hasBegun: boolean;
   /** Progress towards signing again: ticks while `syncing`, heights while `stale`. */

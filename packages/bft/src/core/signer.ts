@@ -62,7 +62,7 @@ export function castVote(context: RuleContext, type: Vote["type"], hash: Vote["h
 function sign(context: RuleContext, position: SignPosition, text: string): string | undefined {
   const { node } = context;
   const { key } = node.config;
-  if (!key || powerOf(node.chain.validators, key.publicKey) === 0) return undefined;
+  if (!key || node.abstains || powerOf(node.chain.validators, key.publicKey) === 0) return undefined;
   if (node.signingState !== "allowed") {
     reportRefusal(context, position.height);
     return undefined;

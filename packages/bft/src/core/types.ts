@@ -227,7 +227,9 @@ export type Input =
       readonly updates: readonly Validator[];
     }
   /** A person confirms that nothing else signs, or has signed, with this key at this height. */
-  | { readonly type: "allow-signing" };
+  | { readonly type: "allow-signing" }
+  /** Whether the application keeps this validator from signing. */
+  | { readonly type: "abstain"; readonly abstains: boolean };
 
 /** Asks the application for a payload. The answer's `lastCommit` omits extensions that the application rejects. */
 export interface PrepareRequest {

@@ -99,6 +99,7 @@ export class BftNode implements Bft {
   #ticker: NodeJS.Timeout | undefined;
   #isRunning = false;
   #isHalted = false;
+  #abstains = false;
   /** The current run of the loop, or the last one. */
   #running: Promise<void> | undefined;
   #starting: Promise<void> | undefined;
@@ -136,13 +137,21 @@ export class BftNode implements Bft {
   async #start(): Promise<void> {
     if (this.#hasEnded) return;
     if (isHaltReached(this.chain, this.#deps.settings.halt)) this.#haltChain();
+    this.#followAbstention();
     await this.#peers.start();
     if (this.#hasEnded) return;
     this.#enqueue({ type: "start" });
     this.#ticker = setInterval(() => this.#tick(), this.#deps.settings.timing.tickMs);
   }
 
+  #followAbstention(): void {
+    const abstains = this.#deps.settings.abstains?.() === true;
+    if (abstains !== this.#abstains) this.#enqueue({ type: "abstain", abstains });
+    this.#abstains = abstains;
+  }
+
   #tick(): void {
+    this.#followAbstention();
     this.#peers.sharePeerList();
     // Limit the queue, because ticks would pile up while the node waits for room on a full disk.
     if (this.#inputs.length < MAX_QUEUED_INPUTS) this.#enqueue({ type: "tick" });
