@@ -86,4 +86,8 @@ export type { LogFields, Logger, LoggerOptions, LogLevel } from "./logging/types
 export { closeToOthers, privateFolder, setPrivateUmask } from "./private-files.ts";
 export { keepRoleLabel, type RoleLabelOptions } from "./role-label.ts";
 export { followSharedSecret, type SharedSecret, type SharedSecretOptions } from "./shared-secret.ts";
+export { kubeWitness, type WitnessAccess } from "./witness/access.ts";
 export { compareWithWitness, type StoreState, type WitnessVerdict } from "./witness/compare.ts";
+export type { DiskState } from "./witness/record.ts";
+export type { Witness, WitnessedData, WitnessOptions } from "./witness/types.ts";
+export { createWitness } from "./witness/witness.ts";

@@ -15,3 +15,4 @@ export {
   VERIFY_PATH,
 } from "./report.ts";
 export { type DigestVerdict, judgeDigests, type MemberDigest } from "./verdict.ts";
+export { type MissingData, WITNESS_PATH, type WitnessReport } from "./witness-report.ts";

@@ -1,0 +1,96 @@
+/** What the witness in the cluster records of a store, and what a member does about it. Pure. */
+import { compareWithWitness, type StoreState } from "./compare.ts";
+
+/** What a system says about one member's disk. */
+export interface DiskState extends Pick<StoreState, "position" | "holds"> {
+  readonly store: string;
+  /** Whether the disk is as at a first start. Default: if its position is 0 and it holds nothing. */
+  readonly isEmpty?: boolean | undefined;
+  /** For a store that gets another id when it is restored: whether a restore has filled this one. */
+  readonly isRestored?: boolean | undefined;
+  /** For a store that keeps its id: when this disk was last restored, in milliseconds since 1970. */
+  readonly restoredAtMs?: number | undefined;
+}
+
+/** How a history began. */
+export type HistoryOrigin = "first-start" | "restore" | "accepted-loss" | "copy";
+
+export interface History {
+  /** Random. An operator's consent names it, and ends it, so the consent works once. */
+  readonly id: string;
+  readonly origin: HistoryOrigin;
+  /** When it began, in ISO 8601. */
+  readonly since: string;
+  readonly store: string;
+  readonly position: number;
+  readonly holds: readonly string[];
+  /** The uid of the object that has the record. A copy of the object gets another. */
+  readonly location: string;
+}
+
+export interface WitnessRecord extends History {
+  /** The parent first, each as far as it had come, and with only those `holds` that its child began without. */
+  readonly ancestors: readonly History[];
+}
+
+export type Decision =
+  | { readonly kind: "continue" }
+  | { readonly kind: "begin"; readonly origin: HistoryOrigin }
+  /** The member serves nobody. `reason` is a phrase. */
+  | { readonly kind: "wait"; readonly reason: string };
+
+const MAX_ANCESTORS = 16;
+const MAX_NAMED = 3;
+
+export const hasNothing = ({ position, holds = [] }: Pick<StoreState, "position" | "holds">): boolean =>
+  position === 0 && holds.length === 0;
+
+export function decide(disk: DiskState, record: WitnessRecord | undefined, location: string): Decision {
+  if (!record) return { kind: "begin", origin: "first-start" };
+  // All disks are restored before any member starts, so only the first member finds its restore to be the newer.
+  if ((disk.restoredAtMs ?? 0) > Date.parse(record.since)) return { kind: "begin", origin: "restore" };
+  const ancestors = record.ancestors.map(({ store }) => store);
+  const verdict = compareWithWitness({ ...disk, location }, { ...record, ancestors });
+  if (verdict.kind === "same" || verdict.kind === "new") return { kind: "continue" };
+  if (verdict.kind === "copy" && !verdict.isBehind) return { kind: "begin", origin: "copy" };
+  if (verdict.kind === "emptied" && disk.isRestored) return { kind: "begin", origin: "restore" };
+  if (hasNothing(record)) return { kind: "begin", origin: "first-start" };
+  return { kind: "wait", reason: reasonOf(disk, record, verdict.lacks) };
+}
+
+function reasonOf(disk: DiskState, record: WitnessRecord, lacks: readonly string[]): string {
+  const more = lacks.length > MAX_NAMED ? ` and ${lacks.length - MAX_NAMED} more` : "";
+  if (lacks.length > 0) return `its volume lacks ${lacks.slice(0, MAX_NAMED).join(", ")}${more}`;
+  if (hasNothing(disk)) return `its disk is empty, but the store had reached position ${record.position}`;
+  return disk.store === record.store
+    ? `its disk is at position ${disk.position}, but the store had reached ${record.position}`
+    : `its disk has the store ${disk.store}, but the one that ran here is ${record.store}`;
+}
+
+/** `nowMs` is the wall clock. A restore that ran on a machine whose clock is ahead must not count a second time. */
+export function beginHistory(
+  disk: DiskState,
+  parent: WitnessRecord | undefined,
+  { nowMs, ...history }: Pick<History, "id" | "origin" | "location"> & { readonly nowMs: number },
+): WitnessRecord {
+  const { store, position, holds = [], restoredAtMs = 0 } = disk;
+  const since = new Date(Math.max(nowMs, restoredAtMs)).toISOString();
+  if (!parent) return { ...history, since, store, position, holds, ancestors: [] };
+  const { ancestors, ...last } = parent;
+  // What the new history has too need not be listed again.
+  const ended = { ...last, holds: last.holds.filter((name) => !holds.includes(name)) };
+  return { ...history, since, store, position, holds, ancestors: [ended, ...ancestors].slice(0, MAX_ANCESTORS) };
+}
+
+/** Undefined unless the text is a record. One that can't be read proves nothing. */
+export function parseRecord(text: string | undefined): WitnessRecord | undefined {
+  try {
+    const record = JSON.parse(text ?? "") as WitnessRecord;
+    return [record, ...record.ancestors].every(isHistory) ? record : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isHistory = ({ id, since, store, position, holds, location }: History): boolean =>
+  [id, since, store, location, ...holds].every((value) => typeof value === "string") && Number.isSafeInteger(position);

@@ -1,0 +1,235 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { KubeError } from "@coracle/kube";
+import { tempDir } from "@coracle/testing";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { silentLogger } from "../../src/index.ts";
+import type { DiskState } from "../../src/witness/record.ts";
+import { RecordKeeper } from "../../src/witness/record-keeper.ts";
+
+const folder = tempDir(beforeAll, afterAll);
+const EMPTY = { store: "a", position: 0 };
+const at = (position: number, more: Partial<DiskState> = {}): DiskState => ({ store: "a", position, ...more });
+
+/** A ConfigMap with versions, and members that share it. */
+class Cluster {
+  object = { metadata: { uid: "here", resourceVersion: "0", annotations: {} }, data: {} as Record<string, string> };
+  failure: KubeError["code"] | undefined;
+  writes = 0;
+  nowMs = 1_700_000_000_000;
+
+  readonly #access = {
+    name: "witness",
+    read: async () => {
+      if (this.failure) throw new KubeError(this.failure, this.failure);
+      return structuredClone(this.object);
+    },
+    replace: async (object) => {
+      if (object.metadata.resourceVersion !== this.object.metadata.resourceVersion)
+        throw new KubeError("conflict", "changed");
+      this.object = { ...object, metadata: { ...object.metadata, resourceVersion: String(++this.writes) } };
+    },
+    close() {},
+  };
+
+  get record() {
+    return JSON.parse(this.object.data.store);
+  }
+
+  async start(disk: DiskState, data = {}) {
+    const clock = { now: () => this.nowMs, wallMs: () => this.nowMs };
+    const onClosed = vi.fn();
+    const read = () => member.disk;
+    const options = { logger: silentLogger, clock, onClosed };
+    const keeper = new RecordKeeper(this.#access, { record: "store", read, ...data }, options);
+    const member = { disk, keeper, onClosed, serves: () => keeper.missing() === undefined };
+    await keeper.tick();
+    return member;
+  }
+
+  async pass(seconds: number, ...members) {
+    for (let second = 0; second < seconds; second++) {
+      this.nowMs += 1000;
+      await Promise.all(members.map(({ keeper }) => keeper.tick()));
+    }
+  }
+
+  annotate(consent: string) {
+    Object.assign(this.object.metadata.annotations, Object.fromEntries([consent.split("=")]));
+  }
+}
+
+async function clusterAt(disk: DiskState): Promise<Cluster> {
+  const cluster = new Cluster();
+  await cluster.start(disk);
+  return cluster;
+}
+
+test.each([
+  ["a first installation", EMPTY],
+  ["the store of an earlier release", at(70)],
+])("%s serves, and gets a record", async (_, disk) => {
+  const cluster = new Cluster();
+  expect((await cluster.start(disk)).serves()).toBe(true);
+  expect(cluster.record).toMatchObject({ ...disk, origin: "first-start", location: "here", ancestors: [] });
+});
+
+test.each([
+  ["empty", EMPTY, "its disk is empty, but the store had reached position 70"],
+  ["old", at(69), "its disk is at position 69, but the store had reached 70"],
+  ["of another store", at(99, { store: "b" }), "its disk has the store b, but the one that ran here is a"],
+  ["without a wallet", at(99, { holds: ["wallet 2"] }), "its volume lacks wallet 1"],
+])("a member whose disk is %s waits, and leaves the record alone", async (name, disk, reason) => {
+  const cluster = await clusterAt(at(70, { holds: name.includes("wallet") ? ["wallet 1"] : [] }));
+  const member = await cluster.start(disk);
+  await cluster.pass(60, member);
+  await member.keeper.finish();
+  expect(member.keeper.missing()?.reason).toBe(reason);
+  expect(cluster.writes).toBe(1);
+});
+
+test("a member serves once it has caught up, and goes on serving while it lags", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(EMPTY);
+  member.disk = at(70);
+  expect(member.serves()).toBe(true);
+  await cluster.start(at(90));
+  await cluster.pass(30, member);
+  expect([member.serves(), cluster.record.position]).toEqual([true, 90]);
+});
+
+test("a store that never had data may begin again", async () => {
+  const cluster = await clusterAt(EMPTY);
+  expect((await cluster.start({ ...EMPTY, store: "b" })).serves()).toBe(true);
+});
+
+test("consent opens all members, begins a history that names its parent, and does not cover a second loss", async () => {
+  const cluster = await clusterAt(at(70));
+  const parent = cluster.record.id;
+  const members = [await cluster.start(EMPTY), await cluster.start(EMPTY)];
+  const { consent } = members[0].keeper.missing();
+  cluster.annotate(consent);
+  await cluster.pass(1, ...members);
+  expect(members.map(({ serves }) => serves())).toEqual([true, true]);
+  expect(cluster.record).toMatchObject({ origin: "accepted-loss", ancestors: [{ id: parent, position: 70 }] });
+  expect(cluster.object.metadata.annotations).toEqual({});
+
+  members[0].disk = at(5);
+  await cluster.pass(1, ...members);
+  const afterSecondLoss = await cluster.start(EMPTY);
+  cluster.annotate(consent);
+  await cluster.pass(30, afterSecondLoss);
+  expect(afterSecondLoss.serves()).toBe(false);
+});
+
+test("a consent that nobody needs is removed", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(at(70));
+  cluster.annotate(`accept-loss.coracle.dev/store=${cluster.record.id}`);
+  await cluster.pass(20, member);
+  expect((await cluster.start(EMPTY)).serves()).toBe(false);
+});
+
+test("each restore into a new store begins a history, and the disks of an earlier one are old", async () => {
+  const cluster = await clusterAt(at(70));
+  for (const store of ["b", "c"]) expect((await cluster.start(at(9, { store, isRestored: true }))).serves()).toBe(true);
+  expect(cluster.record.ancestors.map(({ store }) => store)).toEqual(["b", "a"]);
+  expect((await cluster.start(at(99, { store: "b", isRestored: true }))).serves()).toBe(false);
+  expect((await cluster.start(at(8, { store: "c", isRestored: true }))).serves()).toBe(false);
+});
+
+test("a restore that keeps the id counts once, even if the clock of its machine is ahead", async () => {
+  const cluster = await clusterAt(at(70));
+  const restored = at(40, { restoredAtMs: cluster.nowMs + 60_000 });
+  const member = await cluster.start(restored);
+  expect((await cluster.start(restored)).serves()).toBe(true);
+  expect(cluster.record).toMatchObject({ origin: "restore", position: 40, ancestors: [{ position: 70 }] });
+  member.disk = { ...restored, position: 50 };
+  await member.keeper.finish();
+  expect((await cluster.start(restored)).serves()).toBe(false);
+  expect((await cluster.start(at(40, { restoredAtMs: cluster.nowMs + 90_000 }))).serves()).toBe(true);
+});
+
+test("a copy of the disks and of the ConfigMap runs as a history of its own, unless its disks are older", async () => {
+  const cluster = await clusterAt(at(70));
+  cluster.object.metadata.uid = "elsewhere";
+  expect((await cluster.start(at(60))).serves()).toBe(false);
+  expect((await cluster.start(at(70))).serves()).toBe(true);
+  expect(cluster.record).toMatchObject({ origin: "copy", location: "elsewhere", ancestors: [{ location: "here" }] });
+});
+
+test.each(["config", "forbidden", "not-found"] as const)("an empty disk serves at once after %s", async (failure) => {
+  const cluster = await clusterAt(at(70));
+  cluster.failure = failure;
+  expect((await cluster.start(EMPTY)).serves()).toBe(true);
+});
+
+test("while the API server is away, a disk with data serves after 10 s, and an empty one after a peer has filled it", async () => {
+  const cluster = await clusterAt(at(70));
+  cluster.failure = "unreachable";
+  const [full, empty] = [await cluster.start(at(70)), await cluster.start(EMPTY)];
+  expect(full.serves()).toBe(false);
+  await cluster.pass(10, full, empty);
+  expect(full.serves()).toBe(true);
+  await cluster.pass(600, full, empty);
+  expect(empty.serves()).toBe(false);
+  empty.disk = at(70);
+  expect(empty.serves()).toBe(true);
+});
+
+test("when the API server is back, an old disk stops serving, and one that only lags does not", async () => {
+  const cluster = await clusterAt(at(70));
+  cluster.failure = "unreachable";
+  const [old, lagging] = [await cluster.start(at(20)), await cluster.start(at(69))];
+  await cluster.pass(11, old, lagging);
+  cluster.failure = undefined;
+  await cluster.pass(10, old, lagging);
+  lagging.disk = at(70);
+  await cluster.pass(10, old, lagging);
+  expect([old.serves(), lagging.serves()]).toEqual([false, true]);
+  expect([old.onClosed.mock.calls.length, lagging.onClosed.mock.calls.length]).toEqual([1, 0]);
+});
+
+test("a member that knows of a loss still waits after a restart without the API server", async () => {
+  const cluster = await clusterAt(at(70));
+  const lossFile = join(folder, "missing.json");
+  await cluster.start(at(20), { lossFile });
+  cluster.failure = "unreachable";
+  const member = await cluster.start(at(20), { lossFile });
+  await cluster.pass(60, member);
+  expect(member.serves()).toBe(false);
+  member.disk = at(70);
+  await cluster.pass(1, member);
+  expect([member.serves(), existsSync(lossFile)]).toEqual([true, false]);
+});
+
+test("five busy members write about once in 10 s, and idle ones never", async () => {
+  const cluster = await clusterAt(at(1));
+  const members = await Promise.all([1, 2, 3, 4, 5].map(() => cluster.start(at(1))));
+  for (let position = 2; position <= 101; position++) {
+    for (const member of members) member.disk = at(position);
+    await cluster.pass(1, ...members);
+  }
+  expect([cluster.writes, cluster.record.position]).toEqual([11, 101]);
+  await cluster.pass(100, ...members);
+  expect(cluster.writes).toBe(11);
+});
+
+test("a new wallet, and a step back on purpose, are recorded at once", async () => {
+  const cluster = new Cluster();
+  const member = await cluster.start(at(70), { mayGoBack: true });
+  member.disk = at(70, { holds: ["wallet 1"] });
+  await cluster.pass(1, member);
+  expect(cluster.record.holds).toEqual(["wallet 1"]);
+  member.disk = at(60, { holds: ["wallet 1"] });
+  await cluster.pass(1, member);
+  expect(cluster.record.position).toBe(60);
+});
+
+test("a member that stops writes nothing into the ConfigMap of the next installation", async () => {
+  const cluster = new Cluster();
+  const member = await cluster.start(at(70));
+  cluster.object = new Cluster().object;
+  await member.keeper.finish();
+  expect(cluster.object.data).toEqual({});
+});
