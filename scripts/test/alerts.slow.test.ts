@@ -42,6 +42,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
     faults: {
       WhitewaterNoLeader: { whitewater_is_leader: "0" },
       WhitewaterNoMajorityToSpare: { whitewater_inactive_members: "1" },
+      WhitewaterDataMissing: { whitewater_data_missing: "1" },
       WhitewaterElections: { whitewater_elections_total: "0+1" },
     },
   },
@@ -49,7 +50,10 @@ const SYSTEMS: Readonly<Record<string, System>> = {
     outage: "BlockchainDown",
     statefulSet: (name) => (name === "blockchain" ? "miner" : `${name}-miner`),
     healthy: { blockchain_height: "1+1", blockchain_peers_inbound: "0", blockchain_peers_outbound: "0" },
-    faults: { BlockchainStateFailed: { blockchain_chain_state: "1", blockchain_height: "900" } },
+    faults: {
+      BlockchainDataMissing: { blockchain_data_missing: "1" },
+      BlockchainStateFailed: { blockchain_chain_state: "1", blockchain_height: "900" },
+    },
   },
   mezo: {
     outage: "MezoHalted",
@@ -57,6 +61,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
     healthy: { cometbft_consensus_latest_block_height: "1+9", mezo_data_repairs_total: "0", mezo_sidecar_failing: "0" },
     faults: {
       MezoHalted: { cometbft_consensus_latest_block_height: "7" },
+      MezoDataMissing: { mezo_data_missing: "1" },
       MezoDoubleVote: { cometbft_consensus_double_votes_total: "0 0 1" },
       MezoSidecarAway: { mezo_sidecar_failing: "_" },
     },

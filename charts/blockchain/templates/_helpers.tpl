@@ -60,5 +60,5 @@ replicas: {{ dig "spec" "replicas" .values.replicaCount (ternary $running dict .
 - name: WALLET_PASSPHRASE
   valueFrom:
     secretKeyRef: { name: {{ include "blockchain.secretName" .root }}, key: WALLET_PASSPHRASE, optional: {{ empty .root.Values.auth.existingSecret }} }
-{{ include "common.componentEnv" (list . (dict "TREE_DIR" "/app/data" "SERVICE_NAME" $peers "SERVICE_PORT_NAME" "p2p")) }}
+{{ include "common.componentEnv" (list . (dict "TREE_DIR" "/app/data" "WITNESS" (print .root.Installation "-witness") "SERVICE_NAME" $peers "SERVICE_PORT_NAME" "p2p")) }}
 {{- end }}

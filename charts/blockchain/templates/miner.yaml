@@ -55,10 +55,13 @@ spec:
             - { name: miner-data, mountPath: /app/data }
             - { name: miner-wallets, mountPath: /app/wallets }
             - { name: tmp, mountPath: /tmp }
+            - { name: witness-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
             {{- include "common.list" $c.root.Values.extraVolumeMounts | nindent 12 }}
         {{- include "common.list" $c.root.Values.extraContainers | nindent 8 }}
       volumes:
         - { name: tmp, emptyDir: {} }
+        - name: witness-token
+          secret: { secretName: {{ $.Installation }}-witness, optional: true }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
     - metadata:

@@ -30,6 +30,7 @@ spec:
       ports:
         - { port: 2001 }
     {{- include "common.dnsEgress" $ | nindent 4 }}
+    {{- include "common.apiEgress" $ | nindent 4 }}
     {{- include "common.list" .Values.networkPolicy.extraEgress | nindent 4 }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -96,11 +96,14 @@ spec:
             - { name: webserver-data, mountPath: /app/data }
             - { name: webserver-wallets, mountPath: /app/wallets }
             - { name: tmp, mountPath: /tmp }
+            - { name: witness-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
             - { name: rate-limit-settings, mountPath: /app/Settings.toml, subPath: Settings.toml, readOnly: true }
             {{- include "common.list" $c.root.Values.extraVolumeMounts | nindent 12 }}
         {{- include "common.list" $c.root.Values.extraContainers | nindent 8 }}
       volumes:
         - { name: tmp, emptyDir: {} }
+        - name: witness-token
+          secret: { secretName: {{ $.Installation }}-witness, optional: true }
         - name: rate-limit-settings
           configMap: { name: {{ include "common.name" (list $ "rate-limit-settings") }} }
         - name: api-token

@@ -31,6 +31,7 @@ spec:
       ports:
         - { port: 7500 }
     {{- include "common.dnsEgress" $ | nindent 4 }}
+    {{- include "common.apiEgress" $ | nindent 4 }}
     {{- include "common.list" .Values.networkPolicy.extraEgress | nindent 4 }}
 {{- range $sidecars }}
 ---

@@ -57,6 +57,7 @@ spec:
           args: [start, --home, /mnt/.mezod, --moniker, {{ $moniker }}]
           env:
             - { name: MEZOD_HOME, value: /mnt/.mezod }
+            - { name: WITNESS, value: {{ $.Installation }}-witness }
             {{- include "common.componentEnv" (list $c $settings) | nindent 12 }}
           ports:
             - { name: p2p, containerPort: 26656 }
@@ -77,6 +78,7 @@ spec:
             - { name: mezo-node-keyring, mountPath: /mnt/.mezod/keyring-file, subPath: keyring-file }
             - { name: mezo-node-keyring, mountPath: /mnt/.mezod/keyring_password.txt, subPath: keyring_password.txt }
             - { name: mezo-node-data, mountPath: /mnt/.mezod/data }
+            - { name: witness-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
             {{- include "common.list" $c.root.Values.extraVolumeMounts | nindent 12 }}
         {{- include "common.list" $c.root.Values.extraContainers | nindent 8 }}
       volumes:
@@ -101,6 +103,8 @@ spec:
               - { key: keyhash, path: keyring-file/keyhash }
               - { key: mezo-node-{{ $id }}-key.info, path: keyring-file/mezo-node-{{ $id }}-key.info }
               - { key: keyring_password.txt, path: keyring_password.txt }
+        - name: witness-token
+          secret: { secretName: {{ $.Installation }}-witness, optional: true }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
     - metadata:

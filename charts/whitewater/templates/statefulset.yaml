@@ -59,6 +59,7 @@ spec:
             - { name: RENDEZVOUS, value: "$({{ $membersService }}_HOST):$({{ $membersService }}_PORT)" }
             - { name: MEMBERS_SECRET, value: {{ .Installation }}-members }
             - { name: MEMBERS_SECRET_FILE, value: /members/secret }
+            - { name: WITNESS, value: {{ .Installation }}-witness }
             {{- range $name, $value := include "whitewater.settings" . | fromYaml }}
             - { name: {{ $name }}, value: {{ quote $value }} }
             {{- end }}

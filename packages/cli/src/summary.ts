@@ -3,7 +3,7 @@
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
-import { isPodReady } from "@coracle/kube";
+import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";
@@ -25,6 +25,15 @@ import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
+import {
+  commandsFor,
+  type DataLoss,
+  dataLossLines,
+  dataLossOf,
+  witnessesOf,
+  witnessReason,
+  witnessWarnings,
+} from "./witness.ts";
 
 export interface PodSummary {
   readonly name: string;
@@ -78,6 +87,7 @@ export interface Summary {
   readonly data?: readonly DataStatus[];
   /** Lines that say what to do if too few members are intact to repair the others. */
   readonly dataAdvice?: readonly string[];
+  readonly dataLoss?: DataLoss;
   readonly backups?: BackupStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
@@ -91,9 +101,10 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const rule = deployment.system.details;
   const details = await detailsOf(rule, found, { kube: deployment.kube, config: () => officialConfig(clusterRef) });
   const dataPods = dataPodsOf(deployment.system.integrity, found);
-  const [shards, data, backups, spreadWarnings, metricWarnings] = await Promise.all([
+  const [shards, data, witnesses, backups, spreadWarnings, metricWarnings] = await Promise.all([
     shardsOf(deployment, found),
     dataStatusOf(deployment.kube, dataPods),
+    witnessesOf(deployment.kube, dataPods),
     backupStatusOf(deployment),
     spreadWarningsOf(deployment, found, clusterRef),
     rule && "metricsPort" in rule ? metricWarningsOf(rule, found, deployment.kube) : [],
@@ -101,9 +112,11 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   const advice = dataAdvice(data, dataPods, clusterRef);
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
-    reason: whyNotReady(pod, dataReason(data, pod)),
+    reason: whyNotReady(pod, dataReason(data, pod) ?? witnessReason(witnesses, nameOf(pod))),
     ...(shards && { shard: shardOfPod(pod) }),
   }));
+  const isDataServed = dataPods.some(({ pod }) => isPodReady(pod));
+  const dataLoss = dataLossOf(witnesses, isDataServed, commandsFor(deployment, clusterRef, backups));
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;
@@ -113,7 +126,8 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   // The `tryNext` hints require the embedded cluster. If they contain an address, the cluster must also have been able
   // to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
-  const hints = pods.length === 0 ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
+  const hints =
+    pods.length === 0 || dataLoss ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
   return {
     system: deployment.system.name,
     ...(deployment.system.installation && { installation: deployment.installation }),
@@ -134,11 +148,13 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(shards && { shards }),
     ...(data.length > 0 && { data }),
     ...(advice.length > 0 && { dataAdvice: advice }),
+    ...(dataLoss && { dataLoss }),
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
       ...listedIn(pods, "warnings"),
       ...metricWarnings,
+      ...witnessWarnings(witnesses),
       ...spreadWarnings,
       ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
       ...(await unusedClaimWarnings(deployment)),
@@ -304,7 +320,8 @@ export function summaryText(summary: Summary): string {
     "",
     table([head, ...rows]),
     ...(reasons.length > 0 ? ["", "Not ready", ...reasons] : []),
-    ...(summary.hasLeader === false
+    ...(summary.dataLoss ? ["", ...dataLossLines(summary.dataLoss)] : []),
+    ...(summary.hasLeader === false && !summary.dataLoss
       ? ["", noLeaderLine(summary), ...listedIn(summary.pods, "problems").map((line) => `  ${line}`)]
       : []),
     ...(facts.length > 0 ? ["", ...facts] : []),

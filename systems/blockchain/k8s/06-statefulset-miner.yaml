@@ -1,3 +1,55 @@
+# The witness. Nodes record the height and their wallets here, so that they notice when disks are lost or old. It
+# has no `data`, so applying this file again changes nothing. To start anew, delete it with the PVCs.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: blockchain-witness
+  namespace: blockchain
+  labels:
+    app: blockchain
+---
+# The nodes mount this account's token. It gives access to that ConfigMap, and to nothing else.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: blockchain-witness
+  namespace: blockchain
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: blockchain-witness
+  namespace: blockchain
+  annotations:
+    kubernetes.io/service-account.name: blockchain-witness
+type: kubernetes.io/service-account-token
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: blockchain-witness
+  namespace: blockchain
+rules:
+  - apiGroups: [""]
+    resources: ["configmaps"]
+    resourceNames: ["blockchain-witness"]
+    verbs: ["get", "update"]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: blockchain-witness
+  namespace: blockchain
+subjects:
+  - kind: ServiceAccount
+    name: blockchain-witness
+    namespace: blockchain
+roleRef:
+  kind: Role
+  name: blockchain-witness
+  apiGroup: rbac.authorization.k8s.io
+---
 # The pods don't use the Kubernetes API. So this account has no permissions, and no token is mounted.
 apiVersion: v1
 kind: ServiceAccount
@@ -111,6 +163,8 @@ spec:
                   key: WALLET_FILE
             - name: TREE_DIR
               value: "/app/data"
+            - name: WITNESS
+              value: "blockchain-witness"
             - name: MINING_THREADS
               valueFrom:
                 configMapKeyRef:
@@ -181,9 +235,16 @@ spec:
               mountPath: /app/wallets
             - name: tmp
               mountPath: /tmp
+            - name: witness-token
+              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+              readOnly: true
       volumes:
         - name: tmp
           emptyDir: {}
+        - name: witness-token
+          secret:
+            secretName: blockchain-witness
+            optional: true
   volumeClaimTemplates:
     - metadata:
         name: miner-data

@@ -227,6 +227,8 @@ spec:
                   key: WALLET_FILE
             - name: TREE_DIR
               value: "/app/data"
+            - name: WITNESS
+              value: "blockchain-witness"
             - name: SERVICE_NAME
               value: "miner-headless"
             - name: SERVICE_PORT_NAME
@@ -317,6 +319,9 @@ spec:
               mountPath: /app/wallets
             - name: tmp
               mountPath: /tmp
+            - name: witness-token
+              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+              readOnly: true
             - name: rate-limit-settings
               mountPath: /app/Settings.toml
               subPath: Settings.toml
@@ -324,6 +329,10 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        - name: witness-token
+          secret:
+            secretName: blockchain-witness
+            optional: true
         - name: rate-limit-settings
           configMap:
             name: rate-limit-settings

@@ -42,6 +42,12 @@ spec:
           protocol: UDP
         - port: 5353
           protocol: TCP
+    # The Kubernetes API, for the witness. Its address depends on the cluster, but it has one of these ports.
+    - ports:
+        - { port: 443, protocol: TCP }
+        - { port: 6443, endPort: 6445, protocol: TCP }
+        - { port: 8443, protocol: TCP }
+        - { port: 16443, protocol: TCP }
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

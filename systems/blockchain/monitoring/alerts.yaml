@@ -41,6 +41,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node takes no blocks (1 disk full, 2 failed, 3 closed)."
           action: "kubectl -n {{ $labels.namespace }} logs POD -c blockchain-node says why. A full disk is tried again by itself once there is free space."
           runbook: docs/guides/blockchain-troubleshooting.md#blockchainstatefailed
+      - alert: BlockchainDataMissing
+        expr: min by (namespace, installation, record) (blockchain_data_missing) > 0
+        for: 1m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: Nodes serve nobody, because all chains are empty or old, or a volume has lost its wallets."
+          action: "coracle status blockchain -n {{ $labels.namespace }} --release {{ or $labels.installation `blockchain` }} names the command that restores a backup, and the one that accepts the loss."
+          runbook: docs/guides/blockchain-troubleshooting.md#blockchaindatamissing
       - alert: BlockchainDataDamaged
         expr: blockchain_data_damaged == 1
         for: 5m

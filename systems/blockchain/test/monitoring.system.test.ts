@@ -1,6 +1,6 @@
 /** The dashboard and the alerts may only name metrics that a node exports. */
 import { readFileSync } from "node:fs";
-import { monitorIntegrity, silentLogger } from "@coracle/pod";
+import { createWitness, monitorIntegrity, silentLogger } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -25,6 +25,7 @@ async function exported(): Promise<string[]> {
   const events = createEventHub({ subscribe: () => () => undefined });
   registerWebMetrics(registry).observe(buckets, events);
   const health = { metrics: registry, ready: () => undefined, serveJson: () => undefined };
+  createWitness({ health, prefix: "blockchain", data: [] });
   monitorIntegrity({ health, prefix: "blockchain" });
   events.stop();
   stop();

@@ -72,6 +72,7 @@ spec:
           # For commands such as: kubectl exec mezo-node-2-0 -- mezod status
           env:
             - { name: MEZOD_HOME, value: /mnt/.mezod }
+            - { name: WITNESS, value: mezo-witness }
           ports:
             - { name: p2p, containerPort: 26656 }
             - { name: rpc, containerPort: 26657 }
@@ -96,6 +97,7 @@ spec:
             - { name: mezo-node-keyring, mountPath: /mnt/.mezod/keyring-file, subPath: keyring-file }
             - { name: mezo-node-keyring, mountPath: /mnt/.mezod/keyring_password.txt, subPath: keyring_password.txt }
             - { name: mezo-node-data, mountPath: /mnt/.mezod/data }
+            - { name: witness-token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
       volumes:
         - name: mezo-node-config
           projected:
@@ -118,6 +120,8 @@ spec:
               - { key: keyhash, path: keyring-file/keyhash }
               - { key: mezo-node-2-key.info, path: keyring-file/mezo-node-2-key.info }
               - { key: keyring_password.txt, path: keyring_password.txt }
+        - name: witness-token
+          secret: { secretName: mezo-witness, optional: true }
   volumeClaimTemplates:
     - metadata:
         name: mezo-node-data

@@ -31,6 +31,12 @@ spec:
         - { port: 53, protocol: TCP }
         - { port: 5353, protocol: UDP }
         - { port: 5353, protocol: TCP }
+    # The Kubernetes API, for the witness. Its address depends on the cluster, but it has one of these ports.
+    - ports:
+        - { port: 443, protocol: TCP }
+        - { port: 6443, endPort: 6445, protocol: TCP }
+        - { port: 8443, protocol: TCP }
+        - { port: 16443, protocol: TCP }
 ---
 # Only validators may reach the sidecar. It connects to an Ethereum node, which may be anywhere.
 apiVersion: networking.k8s.io/v1

@@ -145,6 +145,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} was killed, not stopped (exit code 137)."
           action: "kubectl -n {{ $labels.namespace }} describe pod {{ $labels.pod }}: OOMKilled asks for more memory; otherwise the grace period or the node."
           runbook: docs/guides/mezo-troubleshooting.md#mezokilled
+      - alert: MezoDataMissing
+        expr: min by (namespace, installation, record) (mezo_data_missing) > 0
+        for: 1m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: All nodes have empty or old disks, so they make no blocks and serve nobody."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} names the command that restores a backup, and the one that accepts the loss."
+          runbook: docs/guides/mezo-troubleshooting.md#mezodatamissing
       - alert: MezoDataDamaged
         expr: mezo_data_damaged == 1
         for: 1m

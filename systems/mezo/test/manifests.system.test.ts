@@ -46,8 +46,8 @@ it("the manifests define the Kubernetes objects under the names that mezod's own
   expect(ports).toMatchObject({ p2p: 26656, rpc: 26657, "json-rpc": 8545, "json-rpc-ws": 8546 });
 });
 
-it("all pods run as non-root, without capabilities or a token, on a read-only root file system", () => {
-  const pods = objects.flatMap(({ spec }) => spec.template?.spec ?? []);
+it("all pods run as non-root, without capabilities or an automounted token, on a read-only root file system", () => {
+  const pods = objects.flatMap(({ spec }) => spec?.template?.spec ?? []);
   expect(pods).toHaveLength(7);
   for (const { securityContext, automountServiceAccountToken, initContainers = [], containers } of pods) {
     expect(securityContext).toMatchObject({ runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
@@ -61,6 +61,13 @@ it("all pods run as non-root, without capabilities or a token, on a read-only ro
       expect(container.resources.limits.memory).toBeDefined();
     }
   }
+});
+
+it("the only right that the manifests grant is to read and update the witness, which they leave empty", () => {
+  expect(objects.flatMap(({ rules = [] }) => rules)).toEqual([
+    { apiGroups: [""], resources: ["configmaps"], resourceNames: ["mezo-witness"], verbs: ["get", "update"] },
+  ]);
+  expect(find(objects, "ConfigMap", "mezo-witness").data).toBeUndefined();
 });
 
 it("generated ConfigMaps hold the files byte for byte", () => {

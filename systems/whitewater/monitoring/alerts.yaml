@@ -98,6 +98,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Less than 256 MiB is free at {{ or $labels.pod $labels.instance }}; below DISK_RESERVE_MIB it takes no writes and gives up leadership."
           action: "Enlarge the PVC."
           runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdiskfilling
+      - alert: WhitewaterDataMissing
+        expr: min by (namespace, installation, record) (whitewater_data_missing) > 0
+        for: 1m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: All members have empty or old disks, and serve nobody."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names the command that restores a backup, and the one that accepts the loss."
+          runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdatamissing
       - alert: WhitewaterDataDamaged
         expr: max by (namespace, installation, instance, pod) (whitewater_data_damaged) > 0
         for: 2m

@@ -22,7 +22,8 @@ import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
 import { lossOfStore, lossOfVolumes } from "./operator/losses.ts";
-import { furthestMember, type MemberPod, memberPods, noMember, readyMember } from "./operator/pods.ts";
+import { furthestMember, type MemberPod, memberPods, noMember, usableMember } from "./operator/pods.ts";
+import { FIRST_REVISION } from "./store/keyspace.ts";
 
 /** Longer than any election. */
 const QUORUM_TIMEOUT_MS = 30_000;
@@ -34,8 +35,13 @@ export const backupSystem: BackupSystem = createBackupSystem(process.env);
 /** Writes a backup, also without a quorum. The folder appears only once it is complete, and others can't read it. */
 export async function save(context: BackupContext, { parent }: { readonly parent: string }) {
   const timeoutMs = Math.min(context.timeoutMs ?? Infinity, QUORUM_TIMEOUT_MS);
-  const pod = (await readyMember({ ...context, timeoutMs })) ?? (await furthestMember(context));
+  const pod = (await usableMember({ ...context, timeoutMs })) ?? (await furthestMember(context));
   if (!pod) throw noMember();
+  if (pod.waiting?.revision === FIRST_REVISION)
+    throw new WhitewaterError(
+      "refused",
+      "The disks were lost, so there is nothing to save. See: coracle status whitewater",
+    );
   const saved = await saveFolder(parent, "whitewater", async (draft) => {
     const file = join(draft, STORE_FILE);
     const { code, stderr } = await copyOutput(context, pod, ["whitewater", "snapshot", "save", "-"], file);
@@ -56,7 +62,7 @@ export const hasReadyMember = async (context: BackupContext): Promise<boolean> =
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
 export async function restore(context: BackupContext, options: RestoreOptions) {
   const file = await checkedFile(options);
-  const pod = await readyMember(context);
+  const pod = await usableMember(context);
   if (!pod) throw noMember();
   context.log(`restoring through ${pod.name}`);
   const restored = await restoreThrough(context, pod, file);

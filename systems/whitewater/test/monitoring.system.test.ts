@@ -1,6 +1,6 @@
 /** The dashboard and the alerts may only name metrics that a member exports. */
 import { readFileSync } from "node:fs";
-import { createHealth, monitorIntegrity } from "@coracle/pod";
+import { createHealth, createWitness, monitorIntegrity } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { type MetricSources, registerMetrics } from "../src/node/metrics.ts";
@@ -14,6 +14,7 @@ const metricsIn = (text: string): string[] =>
 it("a member exports every metric that the dashboard and the alerts name", async () => {
   const health = await createHealth({ defaultMetrics: false });
   const metrics = registerMetrics(health.metrics);
+  createWitness({ health, prefix: "whitewater", data: [] });
   monitorIntegrity({ health, prefix: "whitewater", source: { problem: () => undefined, digests: () => [] } });
   const status = { members: [], progress: [], role: "leader", leader: "a", term: 7 };
   const raft = { status: () => status, subscribe: () => () => {} };

@@ -6,6 +6,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { backupContextOf, withLog } from "../backup-context.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
+import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
@@ -16,6 +17,7 @@ import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { inventoryOf, isClaim } from "../removal/inventory.ts";
 import { findSystem } from "../systems.ts";
+import { witnessesOf } from "../witness.ts";
 import type { CommandContext } from "./types.ts";
 
 interface Disk {
@@ -92,7 +94,7 @@ async function keep(
   return [...keys, ...(await retainVolumes(call, context.kube, stored, { isLastCopy }))];
 }
 
-async function replace(context: BackupContext, { pod, claims }: Disk): Promise<void> {
+async function replace(context: BackupContext, { deployment, pod, claims }: Disk): Promise<void> {
   const { kube, namespace } = context;
   const wait = (what: string, condition: () => boolean | Promise<boolean>) =>
     waitFor(context, what, async () => condition());
@@ -101,6 +103,22 @@ async function replace(context: BackupContext, { pod, claims }: Disk): Promise<v
   await renewed();
   await wait(`${nameOf(pod)} to catch up`, async () => {
     const current = await kube.get(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
-    return current !== undefined && current.metadata?.uid !== pod.metadata?.uid && isPodReady(current);
+    if (current === undefined || current.metadata?.uid === pod.metadata?.uid) return false;
+    if (!isPodReady(current)) await acceptLoss(deployment, current);
+    return isPodReady(current);
   });
+}
+
+/** No peer brings back what only this member had. `check` lets that go only with --force, or after it was saved. */
+async function acceptLoss(deployment: SystemDeployment, pod: Pod): Promise<void> {
+  const { kube, system } = deployment;
+  const [{ configMap = "", missing = [] } = {}] = await witnessesOf(kube, dataPodsOf(system.integrity, [pod]));
+  if (missing.length === 0) return;
+  const isAlone = copiesOf(pod, await podsOf(deployment)).length === 0;
+  const consents = missing.flatMap(({ consent, isOnlyCopy }) =>
+    consent && (isOnlyCopy || isAlone) ? [consent.split("=")] : [],
+  );
+  if (consents.length === 0) return;
+  const patch = { metadata: { annotations: Object.fromEntries(consents) } };
+  await kube.patch(resources.configMaps, configMap, patch, { namespace: pod.metadata?.namespace ?? "" });
 }

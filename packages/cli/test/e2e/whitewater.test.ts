@@ -49,7 +49,7 @@ async function drill(faults: readonly string[], clients: number): Promise<DrillR
 /** Stops the pods and removes their data, for the next variant. */
 async function clear(): Promise<void> {
   const objects = "statefulset/whitewater service/whitewater-headless service/whitewater-service";
-  await coracle.ok("kubectl delete service,pdb,networkpolicy -l app=whitewater --ignore-not-found");
+  await coracle.ok("kubectl delete service,pdb,networkpolicy,configmap -l app=whitewater --ignore-not-found");
   await coracle.ok(`kubectl delete ${objects} --ignore-not-found`);
   await coracle.ok("kubectl delete pods -l app=whitewater --grace-period=0 --force --ignore-not-found");
   await pods.ready();

@@ -78,7 +78,7 @@ async function saveWallets(context: BackupContext, draft: string): Promise<reado
   const skipped: string[] = [];
   for (const member of (await findMembers(context)).filter(hasWalletVolume)) {
     try {
-      await copyVolume(context, member, draft, (name) => name === WALLETS || name === ANSWERS);
+      await copyVolume(context, member, draft, (name) => name === WALLETS || name === ANSWERS, { needsAll: true });
     } catch (cause) {
       if (!isKubeError(cause, "forbidden")) throw cause;
       if (isScaledAway(member) && member.ordinal > 0) skipped.push(member.name);
@@ -133,9 +133,10 @@ async function copyVolume(
   member: Member,
   folder: string,
   isWanted: (name: string) => boolean,
+  options?: { readonly needsAll: boolean },
 ): Promise<void> {
   context.log(`copying the wallets of ${member.name}`);
-  for (const [name, content] of await readWalletVolume(context, member))
+  for (const [name, content] of await readWalletVolume(context, member, options))
     if (isWanted(name)) await replaceFile(join(folder, `${member.name}.${name}`), content);
 }
 

@@ -15,6 +15,8 @@ export function addBackupCommands(program: Command, call: RpcCall): void {
     .description("write all blocks of the running node to standard output, without wallets")
     .action(async () => {
       const { streamChain } = await import("../copies/chain-stream.ts");
+      // A node that lacks data refuses this call, also if it has no block to refuse.
+      await call("getblockcount");
       await pipeline(streamChain(call), process.stdout, { end: false });
     });
   program

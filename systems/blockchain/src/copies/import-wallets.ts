@@ -6,6 +6,7 @@ import { renameDurably } from "@coracle/base/files";
 import { damageIn } from "@coracle/base/integrity";
 import { BlockchainError } from "../errors.ts";
 import type { NodeSettings } from "../node/settings.ts";
+import { noteRestore, notesDirOf } from "../node/witness.ts";
 import { associatedDataOf, type WalletDocument, type WalletRecord } from "../wallet/file/document.ts";
 import { replaceFile } from "../wallet/file/durable.ts";
 import { decodeWallets, encodeWallets } from "../wallet/file/format.ts";
@@ -47,12 +48,13 @@ export async function importWallets(settings: Settings, request: WalletImport): 
     const present = document ? walletsOf(network, document) : [];
     const merged = mergeWallets(present, saved, (await canUnlock(settings, defaultOf(saved))) ? [] : [DEFAULT_WALLET]);
     const wallets = merged.wallets.map((wallet) => scanningFrom(request.height ?? Number.POSITIVE_INFINITY, wallet));
-    if (wallets.length === 0) return notes;
+    if (wallets.length === 0) return await noteRestore(notesDirOf(path)).then(() => notes);
     // Otherwise rewards would go on to a wallet that was set aside, or whose key is lost.
     if (defaultOf(present)?.fingerprint !== defaultOf(wallets)?.fingerprint)
       await rm(join(dirname(path), MINING_ADDRESS_FILE), { force: true });
     if (request.answers !== undefined) await importAnswers(idempotencyPath(path), request.answers);
     await replaceFile(path, encodeWallets({ network, wallets }));
+    await noteRestore(notesDirOf(path));
     return [...notes, ...merged.notes];
   } finally {
     await release();

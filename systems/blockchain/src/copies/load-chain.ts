@@ -16,6 +16,7 @@ import { chainFolderOf, nodeDir, type OpenNodeOptions } from "../node/options.ts
 import { LAST_TIP_FILE } from "../node/repair/last-tip.ts";
 import { discardReplacement } from "../node/repair/replacement.ts";
 import { type NodeSettings, SETTINGS } from "../node/settings.ts";
+import { noteRestore } from "../node/witness.ts";
 import { type Block, decodeBlock } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
 import { type ChainStream, refusedCopy } from "./chain-stream.ts";
@@ -54,6 +55,7 @@ export async function replaceChain(
     const chain = join(dir, chainFolderOf(options));
     if (keepsOld && existsSync(chain)) await renameDurably(chain, `${chain}.kept-${Date.now()}`);
     await install(draft, dir, chainFolderOf(options));
+    await noteRestore(dir);
     return (await readdir(dir)).map((name) => join(dir, name)).filter((path) => path.startsWith(`${chain}.kept-`));
   } finally {
     await rm(draft, { recursive: true, force: true }).finally(unlock);

@@ -33,6 +33,7 @@ import { readBans, writeBans } from "./ban-file.ts";
 import { CleanupStack } from "./cleanup-stack.ts";
 import { type NodeClock, nodeClock } from "./clock.ts";
 import { dropFutureBlocks } from "./future-blocks.ts";
+import { gatedInvoke, gatedRest } from "./gated-rpc.ts";
 import { miningPolicy, miningSetting, noMining } from "./mining.ts";
 import { openFilterIndex, openState, openStores, unlock } from "./open-stores.ts";
 import { nodeDir, type OpenNodeOptions } from "./options.ts";
@@ -93,6 +94,7 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   cleanup.add("ZeroMQ", () => notifier.close());
   const served = { chain, mempool, miner, network, wallets, filters, notifier };
   const rpc = await serveRpc(options, dir, served, clock, cleanup);
+  await options.gate?.untilOpen(chain);
   const noMiner = noMining(settings, settings.network);
   const parts = { chain, mempool, miner, network, wallets, noMining: noMiner, now: () => clock.wallMs() };
   // Loaded only where it is needed: it is most of the code, and a miner starts faster without it.
@@ -254,7 +256,7 @@ async function joinNetwork(
 }
 
 async function serveRpc(
-  { settings, logger, onStop, tuning = {} }: OpenNodeOptions,
+  { settings, logger, onStop, gate, tuning = {} }: OpenNodeOptions,
   dir: string,
   parts: Pick<RpcContext, "chain" | "mempool" | "miner" | "network" | "wallets" | "filters" | "notifier">,
   clock: NodeClock,
@@ -281,8 +283,8 @@ async function serveRpc(
     host: listenHost(rpcHost),
     port,
     access,
-    invoke,
-    rest: settings.rest ? createRest(parts, invoke) : undefined,
+    invoke: gatedInvoke(invoke, gate),
+    rest: settings.rest ? gatedRest(createRest(parts, invoke), gate) : undefined,
     logger,
     guard,
     clients: rpcClients,

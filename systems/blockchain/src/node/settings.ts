@@ -83,6 +83,9 @@ export const SETTINGS = {
   }),
   redisPassword: setting.secret({ help: "password of the Redis that counts requests for all webservers" }),
   healthPort: port("port for probes and metrics", 9090),
+  witness: setting.string({
+    help: "ConfigMap that records the chain's height and the wallets, so that lost disks are noticed; not for pods without volumes",
+  }),
   rpcHost: setting.string({ help: "address of JSON-RPC", default: "127.0.0.1" }),
   rpcPort: port("port of JSON-RPC; 0 chooses a free one", 18_443),
   rpcUser: setting.string({ help: "a user for JSON-RPC, in addition to the one in the cookie file" }),

@@ -18,10 +18,11 @@ import {
   type Pace,
   Quarantine,
 } from "@coracle/base/integrity";
-import { type IntegritySource, privateFolder } from "@coracle/pod";
+import { type IntegritySource, privateFolder, type Witness } from "@coracle/pod";
 import { lockFolder } from "@coracle/wal";
 import { closedError, damagedFileError, lockedError } from "../chain/errors.ts";
 import { openDatabase } from "../chain/store/database.ts";
+import type { Chain } from "../chain/types.ts";
 import { FILTERS_FOLDER } from "../indexes/open-filters.ts";
 import { readOwnWallets } from "../wallet/file/store.ts";
 import { WalletError } from "../wallet-error.ts";
@@ -39,6 +40,7 @@ const POLL_MS = 100;
 const RETRY_MS = 2_000;
 /** A repair counts as under way for this long after its last progress. */
 const STALLED_MS = 10_000;
+const LACKS_DATA = "This node lacks data, and serves nobody yet. Its log says more.";
 const NOT_SERVING = "This node's data is damaged. Its log says more.";
 
 export interface SupervisorOptions extends OpenNodeOptions {
@@ -46,6 +48,7 @@ export interface SupervisorOptions extends OpenNodeOptions {
   readonly onServing: (node: BlockchainNode) => () => void;
   /** Whether a damaged node that knows of no peer waits for one to connect, instead of failing. */
   readonly waitsForPeers: boolean;
+  readonly witness?: Pick<Witness, "whyClosed" | "untilOpen">;
 }
 
 export class NodeSupervisor implements IntegritySource {
@@ -57,6 +60,9 @@ export class NodeSupervisor implements IntegritySource {
   /** Aborted when the present node must stop. */
   #serving = new AbortController();
   #node: BlockchainNode | undefined;
+  /** Set before `#node`, while that still waits for the witness. */
+  #chain: Chain | undefined;
+  #opening: Promise<void> | undefined;
   #cleanup: CleanupStack | undefined;
   #running: Promise<void> | undefined;
   #countedRun: CountedRun | undefined;
@@ -87,13 +93,24 @@ export class NodeSupervisor implements IntegritySource {
     return this.#serving.signal.aborted ? undefined : this.#node;
   }
 
-  /** Resolves once the node serves, or has damage that `run` will deal with. If it rejects, nothing is left open. */
+  /** Undefined while it is not open. */
+  get chain(): Chain | undefined {
+    return this.#serving.signal.aborted ? undefined : this.#chain;
+  }
+
+  /**
+   * Resolves once the node serves, waits for data that it lacks, or has damage that `run` will deal with. If it rejects,
+   * nothing is left open.
+   */
   async start(): Promise<void> {
     try {
       this.#countedRun = await countRun(this.#dir);
       if (!this.#options.settings.ignoreDamage)
         await this.#checkIfSuspect().catch((error: unknown) => this.#onOpenError(error));
-      await this.#openNode();
+      await new Promise<void>((onWaiting, onFailed) => {
+        this.#opening = this.#openNode(onWaiting);
+        this.#opening.then(onWaiting, onFailed);
+      });
       this.#requireRepairable();
     } catch (error) {
       await this.stop();
@@ -110,6 +127,7 @@ export class NodeSupervisor implements IntegritySource {
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#serving.abort();
+    await this.#opening?.catch(() => undefined);
     await this.#running?.catch(() => undefined);
     await this.#closeNode();
     await this.#countedRun?.end();
@@ -161,6 +179,7 @@ export class NodeSupervisor implements IntegritySource {
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
+    await this.#opening;
     while (!signal.aborted) {
       if (this.node) await once(this.#serving.signal, "abort");
       await this.#closeNode();
@@ -183,8 +202,8 @@ export class NodeSupervisor implements IntegritySource {
     }
   }
 
-  async #openNode(): Promise<void> {
-    const { settings, logger, onServing } = this.#options;
+  async #openNode(onWaiting = (): void => {}): Promise<void> {
+    const { settings, logger, onServing, witness } = this.#options;
     await installReplacement(this.#dir, chainFolderOf(this.#options), this.quarantine);
     if (this.problem()) return;
     if (!this.quarantine.phase) await discardReplacement(this.#dir);
@@ -200,6 +219,7 @@ export class NodeSupervisor implements IntegritySource {
       const node = await openNode({
         ...this.#options,
         damage: { startCheck, onDamage: (found) => this.onDamage(found) },
+        gate: witness && { whyClosed: witness.whyClosed, untilOpen: (chain) => this.#untilOpen(chain, onWaiting) },
       });
       // Peers that were added by hand before a repair.
       for (const { host, port } of this.#last.peers) node.network.addNode(host, port);
@@ -208,8 +228,18 @@ export class NodeSupervisor implements IntegritySource {
       cleanup.add("the node's observers", onServing(node));
       this.#node = node;
     } catch (error) {
-      this.#onOpenError(error);
+      this.#chain = undefined;
+      if (error !== this.#serving.signal.reason && error !== this.#stopping.signal.reason) this.#onOpenError(error);
     }
+  }
+
+  async #untilOpen(chain: Chain, onWaiting: () => void): Promise<void> {
+    const { witness } = this.#options;
+    this.#chain = chain;
+    if (witness?.whyClosed() === undefined) return;
+    onWaiting();
+    const signal = AbortSignal.any([this.#serving.signal, this.#stopping.signal]);
+    await whileAnsweringProbes(webAddresses(this.#options), LACKS_DATA, () => witness.untilOpen(signal));
   }
 
   /** Rethrows all but damage that is waited out. A pod waits for its wallet file, since only a running one can get it. */
@@ -226,6 +256,7 @@ export class NodeSupervisor implements IntegritySource {
   async #closeNode(): Promise<void> {
     const node = this.#node;
     this.#node = undefined;
+    this.#chain = undefined;
     const dialled = node?.network.peers().filter(({ isInbound, isManual }) => !isInbound && isManual) ?? [];
     await this.#cleanup?.close();
     if (!node) return;

@@ -16,7 +16,7 @@ import type { Home } from "../home.ts";
 import { deletesArchive, ignoresDamage } from "../toml/environment.ts";
 import { readSettings } from "../toml/read.ts";
 import { chainOptions } from "./evm-genesis.ts";
-import { configuredHome } from "./paths.ts";
+import { configuredHome, lossFileOf } from "./paths.ts";
 import { validatorPoolAt } from "./validators.ts";
 
 export type NewestBlock = Pick<LastBlock, "height" | "hash">;
@@ -36,6 +36,8 @@ export async function writeCopy(home: Home, output: Writable): Promise<NewestBlo
   const { data } = await configuredHome(home);
   if ((await Quarantine.open(data)).phase === "copying")
     throw new MezoError("missing", "This node is being repaired, and has only a part of the chain. Back up another.");
+  if (existsSync(lossFileOf(data)))
+    throw new MezoError("missing", "This node lacks blocks that the chain has had. See: coracle status mezo");
   if (!ignoresDamage()) await checkChainFiles(join(data, "evm"));
   const copy = openCopy(join(data, "evm"));
   try {
@@ -74,6 +76,7 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     await (archive ? renameDurably(dir, archive) : rm(dir, { recursive: true, force: true }));
     await renameDurably(draft, dir);
     await (await Quarantine.open(data)).clear();
+    await rm(lossFileOf(data), { force: true });
     return { ...newest, canPause: true, archive };
   } finally {
     await unlock();

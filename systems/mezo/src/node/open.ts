@@ -44,7 +44,16 @@ import { votersOf } from "./validators.ts";
 /** Options that are passed on to consensus unchanged. */
 type ConsensusOptions = Pick<
   BftOptions,
-  "limits" | "tls" | "connections" | "skipsPause" | "watchedHeights" | "halt" | "onBlock" | "holdsLock" | "onDamage"
+  | "limits"
+  | "tls"
+  | "connections"
+  | "skipsPause"
+  | "watchedHeights"
+  | "halt"
+  | "onBlock"
+  | "holdsLock"
+  | "onDamage"
+  | "abstains"
 >;
 
 export interface MezoNodeOptions extends ConsensusOptions {
@@ -69,6 +78,8 @@ export interface MezoNodeOptions extends ConsensusOptions {
   /** Opens the chain without checking its files. */
   readonly ignoresDamage?: boolean;
   readonly logger?: BftLogger;
+  /** Called before consensus is opened, which may wait for a peer's snapshot. */
+  readonly onChainOpen?: (chain: Chain) => void;
   /** Default: this node has no connection to Ethereum. */
   readonly bridge?: Omit<BridgeOptions, "chain" | "logger" | "onLocks">;
 }
@@ -95,7 +106,13 @@ const MIN_KEPT_STATES = 1000;
 /** Opens the chain and consensus. Call `bft.start` to let the node take part. */
 export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
   const { dir, genesis, nodeKey, validatorKey, pool: limits, keptStates, broadcasts = true, ...rest } = options;
-  const { snapshots = { interval: 0, keepRecent: 0 }, bridge: ethereum, ignoresDamage, ...consensus } = rest;
+  const {
+    snapshots = { interval: 0, keepRecent: 0 },
+    bridge: ethereum,
+    ignoresDamage,
+    onChainOpen,
+    ...consensus
+  } = rest;
   const chainDir = `${dir}/evm`;
   const retained = options.limits?.retainedBlocks ?? Number.MAX_SAFE_INTEGER;
   const keepFrom = retained < Number.MAX_SAFE_INTEGER ? (head: bigint) => head - BigInt(retained) + 1n : undefined;
@@ -126,6 +143,7 @@ export async function openNode(options: MezoNodeOptions): Promise<MezoNode> {
     logger: options.logger,
   });
   try {
+    onChainOpen?.(chain);
     const node = new ChainNode(chain, { ...(limits && { limits }) });
     const publicKey = hex.encode(validatorKey.publicKey);
     if (Number(chain.head.number) === firstHeight - 1) requireSameValidators(validators, votersOf(chain.state));

@@ -5,14 +5,22 @@
 
 import { damageIn, type MemberDigest, type Pace, partOf } from "@coracle/base/integrity";
 import type { Bft, BftLogger, StoredBlock } from "@coracle/bft";
-import { backendSource, serveRpc } from "@coracle/evm";
-import { type HealthServer, registerRpcMetrics } from "@coracle/pod";
+import { backendSource, type Chain, serveRpc } from "@coracle/evm";
+import {
+  createWitness,
+  type HealthServer,
+  kubeWitness,
+  type Logger,
+  registerRpcMetrics,
+  type Witness,
+} from "@coracle/pod";
 import { hex } from "@scure/base";
 import type { SidecarClient } from "../bridge/client.ts";
 import { settledOf } from "../bridge/settled.ts";
 import { watchIndex } from "../comet/block-index.ts";
 import type { NodeInfo } from "../comet/environment.ts";
 import { serveComet } from "../comet/thread.ts";
+import { MezoError } from "../errors.ts";
 import type { Genesis } from "../genesis/types.ts";
 import type { Home } from "../home.ts";
 import { unlockedAccounts } from "../keys/keyring.ts";
@@ -36,6 +44,7 @@ import { takePermits } from "./signing-permit.ts";
 import { statusOf } from "./status.ts";
 import type { Session } from "./supervisor.ts";
 import { lagOf } from "./sync-status.ts";
+import { witnessedChain } from "./witness.ts";
 
 export interface PartsOptions {
   readonly home: Home;
@@ -44,20 +53,24 @@ export interface PartsOptions {
   readonly keys: { readonly nodeKey: Ed25519Key; readonly validatorKey: Ed25519Key };
   readonly health: HealthServer;
   readonly log: BftLogger;
+  readonly logger: Logger;
   readonly sidecar: SidecarClient;
 }
 
 export class NodeParts {
+  /** The caller starts and stops it. */
+  readonly witness: Witness;
   readonly #options: PartsOptions;
   readonly #repair: Repair;
   readonly #publicKey: string;
   readonly #recordMetrics: (stored: StoredBlock) => void;
   readonly #onCalls: ReturnType<typeof registerRpcMetrics>;
   #mezo: MezoNode | undefined;
+  #opened: { readonly chain: Chain; readonly session: Session } | undefined;
 
   /** Adds the node's metrics, status and readiness check to `health`. */
   constructor(options: PartsOptions, repair: Repair) {
-    const { settings, health, keys } = options;
+    const { home, settings, genesis, health, keys, logger } = options;
     this.#options = options;
     this.#repair = repair;
     this.#publicKey = hex.encode(keys.validatorKey.publicKey);
@@ -73,6 +86,15 @@ export class NodeParts {
     registerBridgeMetrics(health.metrics, () => this.#mezo);
     health.serveJson("/status", () => this.#status);
     health.ready("chain", () => this.#lagReason);
+    this.witness = createWitness({
+      access: kubeWitness(process.env.WITNESS),
+      data: [witnessedChain(genesis, filesOf(home, settings).data, () => this.#opened?.chain)],
+      health,
+      prefix: "mezo",
+      logger,
+      onClosed: (reason) =>
+        this.#opened?.session.fail(new MezoError("missing", `This node must stop serving: ${reason}.`)),
+    });
   }
 
   /** See `SupervisorOptions.start`. */
@@ -85,6 +107,7 @@ export class NodeParts {
     await this.#joinConsensus(session, mezo.bft);
     // Clients and the bridge must not see the chain go back to its first block.
     await this.#repair.catchUp(mezo.bft, session.signal);
+    await this.witness.untilOpen(session.signal);
     const bridge = mezo.bridge.run(session.signal).catch(session.fail);
     session.defer(() => bridge);
     await this.#startJsonRpc(session, mezo);
@@ -118,10 +141,17 @@ export class NodeParts {
     const { home, settings, genesis, keys, log } = this.#options;
     const { data, signState } = filesOf(home, settings);
     const logMissed = logMissedBlocks(log);
+    session.signal.addEventListener("abort", () => {
+      this.#opened = undefined;
+    });
     const mezo = await openNode({
       ...consensusOptions(settings),
       ...joiningOptions(settings, this.#repair.wantsSnapshot),
       holdsLock: true,
+      abstains: () => this.witness.whyClosed() !== undefined,
+      onChainOpen: (chain) => {
+        if (!session.signal.aborted) this.#opened = { chain, session };
+      },
       onDamage: session.onDamage,
       ignoresDamage: ignoresDamage(),
       dir: data,

@@ -18,6 +18,9 @@ export type NodePaths = ReturnType<typeof filesOf>;
 /** Each revision has its own folder, because blocks that an earlier revision decided are not part of this one. */
 export const consensusFolder = (revision: number): string => (revision === 1 ? "consensus" : `consensus-${revision}`);
 
+/** Exists while the node knows that it lacks blocks which the chain has had. */
+export const lossFileOf = (data: string): string => resolve(data, "missing-blocks.json");
+
 /** The home with the paths that the running node uses. Rejects with MezoError `config` if the settings are wrong. */
 export const configuredHome = async (home: Home): Promise<Home & { readonly data: string }> => ({
   ...home,

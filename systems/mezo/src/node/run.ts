@@ -12,13 +12,13 @@ import { createKey } from "@coracle/bft";
 import {
   createLogger,
   type IntegrityMonitor,
-  type Logger,
   monitorIntegrity,
   type Phase,
   type PodRuntime,
   privateFolder,
   runPod,
   serveHealth,
+  type Witness,
 } from "@coracle/pod";
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
@@ -67,19 +67,16 @@ export async function runNode(home: Home): Promise<PodRuntime> {
   return runPod({ logger, health, graceMs: GRACE_MS, startDeadlineMs: MAX_TIMER_MS, phases: node.phases });
 }
 
-interface RunOptions extends PartsOptions {
-  readonly logger: Logger;
-}
-
 class RunningNode {
-  readonly #options: RunOptions;
+  readonly #options: PartsOptions;
   readonly #stopping = new AbortController();
   #metrics: readonly MetricsServer[] = [];
   #unlock: (() => Promise<void>) | undefined;
   #monitor: IntegrityMonitor | undefined;
+  #witness: Witness | undefined;
   #supervising: Promise<never> | undefined;
 
-  constructor(options: RunOptions) {
+  constructor(options: PartsOptions) {
     this.#options = options;
   }
 
@@ -133,6 +130,7 @@ class RunningNode {
 
   async #stopNode(): Promise<void> {
     await this.#monitor?.stop();
+    await this.#witness?.stop();
     this.#stopping.abort();
     this.#options.sidecar.close();
     await this.#supervising?.catch(() => undefined);
@@ -147,6 +145,8 @@ class RunningNode {
     const mayLoseHistory = settings["statesync.enable"] || settings["min-retain-blocks"] > 0;
     const repair = new Repair({ paths, genesis, quarantine, network, mayLoseHistory, logger });
     const parts = new NodeParts(this.#options, repair);
+    this.#witness = parts.witness;
+    this.#witness.start();
     const supervisor = new Supervisor({
       start: (session) => parts.start(session),
       repair,

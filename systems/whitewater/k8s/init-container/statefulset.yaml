@@ -102,6 +102,9 @@ spec:
               value: whitewater-members
             - name: MEMBERS_SECRET_FILE
               value: /members/secret
+            # Remove this if the members have no PVCs.
+            - name: WITNESS
+              value: whitewater-witness
           startupProbe:
             httpGet:
               path: /healthz/live

@@ -107,7 +107,7 @@ interface RestoreSession {
 
 async function presentStore(client: RetryingClient): Promise<Pick<LogEnd, "keys" | "revision">> {
   try {
-    return await client.json<LogEnd>({ path: "/v1/log/end" });
+    return await client.json<LogEnd>({ path: "/v1/log/end?before-restore" });
   } catch (error) {
     // Earlier versions lack that route. This one needs a user.
     if (systemCode(error) !== "not-found") throw error;

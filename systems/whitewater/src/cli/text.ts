@@ -23,6 +23,8 @@ export interface ClusterAnswer {
   readonly revision: number;
   /** Earlier versions don't say. */
   readonly keys?: number;
+  /** Why the member serves nobody, if its store is older than its witness says. */
+  readonly missingData?: string;
   readonly self: {
     readonly id: string;
     readonly role: string;

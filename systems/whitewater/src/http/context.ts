@@ -24,6 +24,8 @@ export interface RunningMember {
   keepLogAfter(index: number): void;
   /** Why the store is incomplete or wrong, if it is. */
   damage?(): Damage | undefined;
+  /** Why the store is older than its witness says, or may be. */
+  missingData?(): string | undefined;
 }
 
 export interface HttpContext {

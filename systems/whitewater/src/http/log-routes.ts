@@ -13,8 +13,16 @@ import { json, type RouteResponse } from "./response.ts";
 /** A page is encoded at once, on the thread that sends heartbeats. Only a single larger entry makes a larger page. */
 const PAGE_BYTES = 1 << 20;
 
-export async function getLogEnd(member: RunningMember, { signal }: RouteRequest): Promise<RouteResponse> {
+/** After a loss of all disks, the agent must not archive what is left as if it were the store. */
+function requireAllData(member: RunningMember): void {
+  const reason = member.missingData?.();
+  if (reason !== undefined) throw refuse("not-open", {}, reason);
+}
+
+/** With `?before-restore`, a member that lacks data answers too. */
+export async function getLogEnd(member: RunningMember, { query, signal }: RouteRequest): Promise<RouteResponse> {
   await member.raft.readBarrier(signal);
+  if (!query.has("before-restore")) requireAllData(member);
   return json(logEndOf(member));
 }
 
@@ -22,6 +30,7 @@ export async function getLogEnd(member: RunningMember, { signal }: RouteRequest)
 export async function getBase(member: RunningMember, { signal }: RouteRequest): Promise<RouteResponse> {
   const { raft, store, kv } = member;
   await raft.readBarrier(signal);
+  requireAllData(member);
   const headers = { [LOG_END_HEADER]: JSON.stringify(logEndOf(member)) };
   return { status: 200, headers, stream: whilePinned(kv.pinRevisions, store.snapshot().chunks) };
 }
@@ -36,6 +45,7 @@ function logEndOf({ raft, store }: RunningMember): LogEnd {
 export async function getLog(member: RunningMember, { query, signal }: RouteRequest): Promise<RouteResponse> {
   const after = positionIn(query);
   await member.raft.readBarrier(signal);
+  requireAllData(member);
   const page = pageAfter(member, after);
   member.keepLogAfter(after.index);
   return page;
@@ -46,6 +56,7 @@ export const watchLog = async ({ finalLog }: RunningMember): Promise<RouteRespon
 
 /** What this member had applied when it stopped. It needs no barrier, since it speaks for no other member. */
 export function getFinalLog(member: RunningMember, { query }: RouteRequest): RouteResponse {
+  requireAllData(member);
   if (member.finalLog.take()) return pageAfter(member, positionIn(query));
   throw new WhitewaterError("conflict", "This member offers no final log. See /v1/log/watch.");
 }

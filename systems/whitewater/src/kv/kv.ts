@@ -40,6 +40,8 @@ export interface KvOptions {
   readonly onFull?: (reason: string) => void;
   /** Compacts history that is older. Default 0: only what clients ask for. */
   readonly keptHistoryMs?: number;
+  /** While this returns false, no lease expires. */
+  readonly mayExpire?: (() => boolean) | undefined;
   /** Monotonic. */
   readonly nowMs?: () => number;
 }
@@ -58,14 +60,25 @@ interface KvDependencies {
 export function createKv(options: KvOptions): Kv {
   const { raft, store } = options;
   const { maxRequestBytes = 1.5 * 1024 * 1024, quotaBytes = 2 * 1024 ** 3 } = options;
-  const { keptHistoryMs = 0, nowMs = () => performance.now() } = options;
+  const { keptHistoryMs = 0, mayExpire, nowMs = () => performance.now() } = options;
   const hub = new WatchHub(store);
   const proposer = new Proposer({ raft, maxRequestBytes });
   const { memory = memoryLimits(), onFull = () => {} } = options;
   const quota = new Quota({ store, proposer, quotaBytes, memory, onFull });
   const pins = new RevisionPins(store, memory.peak);
   const restores = createStagedRestores({ store, proposer, quota, maxRequestBytes, quotaBytes, nowMs });
-  const maintenance = new Maintenance({ raft, store, proposer, quota, pins, hub, restores, keptHistoryMs, nowMs });
+  const maintenance = new Maintenance({
+    raft,
+    store,
+    proposer,
+    quota,
+    pins,
+    hub,
+    restores,
+    keptHistoryMs,
+    mayExpire,
+    nowMs,
+  });
   const dependencies = { store, proposer, quota };
   return {
     ...keyMethods(dependencies),

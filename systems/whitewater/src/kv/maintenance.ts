@@ -19,6 +19,7 @@ export interface MaintenanceOptions {
   readonly restores: StagedRestores & { tick(): void };
   /** 0 keeps all history. */
   readonly keptHistoryMs: number;
+  readonly mayExpire?: (() => boolean) | undefined;
   readonly nowMs: () => number;
 }
 
@@ -37,7 +38,8 @@ export class Maintenance {
     this.clock = new LeaseClock({
       nowMs,
       isLeader: () => proposer.isLeader,
-      leaderTerm: () => proposer.leaderTerm,
+      // Nobody can renew a lease while no client is served, so that time counts like time without a leader.
+      leaderTerm: () => (options.mayExpire?.() === false ? undefined : proposer.leaderTerm),
       find: (id) => store.lease(id),
       maxKeys: () => quota.deletableKeys,
       expire: this.#expire,

@@ -1,6 +1,6 @@
 /**
- * Keeps clients out until the store is as the settings ask: filled from a backup, and with authentication on. The backup
- * agent proves the members' secret, which does not pass through here.
+ * Keeps clients out until the store has all that its witness knows of, and is as the settings ask: filled from a
+ * backup, and with authentication on. The backup agent proves the members' secret, which does not pass through here.
  */
 import type { Logger } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
@@ -15,6 +15,8 @@ export interface ClientGateOptions {
   readonly store: Pick<Store, "accounts" | "revision">;
   readonly raft: Pick<Raft, "status">;
   readonly settings: Pick<ServerSettings, "startFromBackup" | "rootPasswordFile" | "bcryptCost">;
+  /** Why the store is older than its witness says, or may be. */
+  readonly missingData: () => string | undefined;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
@@ -25,17 +27,21 @@ export interface ClientGate {
   whyClosed(): string | undefined;
 }
 
-export function gateClients(auth: Auth, { store, raft, settings, logger, signal }: ClientGateOptions): ClientGate {
+export function gateClients(auth: Auth, options: ClientGateOptions): ClientGate {
+  const { store, raft, settings, missingData, logger, signal } = options;
   const { startFromBackup, rootPasswordFile: file, bcryptCost } = settings;
   // Each write and each restore raises the revision, and nothing lowers it.
   const awaitsBackup = () => startFromBackup === true && store.revision === FIRST_REVISION;
   const whyClosed = (): string | undefined => {
+    const missing = missingData();
+    if (missing !== undefined) return missing;
     if (awaitsBackup()) return "this new store waits for its backup; see the log of the backup agent";
     return file && !store.accounts.isEnabled ? "ROOT_PASSWORD_FILE is not applied yet" : undefined;
   };
   // A new password reaches the pods at different times, so only the leader changes it. But any member turns
   // authentication on: in a rolling restart, the leader may get the setting last.
-  const mayChange = () => !awaitsBackup() && (!store.accounts.isEnabled || raft.status().role === "leader");
+  const mayChange = () =>
+    missingData() === undefined && !awaitsBackup() && (!store.accounts.isEnabled || raft.status().role === "leader");
   if (file) void keepRootPassword({ file, auth, store, bcryptCost, mayChange, logger }, signal);
 
   const checkOpen = (): void => {

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { FinalLogOffer } from "@coracle/backup/member";
 import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
-import { type Discovery, type Logger, listenHost, logSink, trustedNetworks } from "@coracle/pod";
+import { type Discovery, type Logger, listenHost, logSink, trustedNetworks, type Witness } from "@coracle/pod";
 import { type Member, openRaft, type Raft, type RaftMember, type RaftMetrics, type RaftOptions } from "@coracle/raft";
 import { type Auth, createAuth } from "../auth/auth.ts";
 import type { Tokens } from "../auth/tokens.ts";
@@ -59,6 +59,7 @@ export interface MemberOptions {
   readonly desiredReplicas: DesiredReplicas;
   readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
+  readonly witness: Pick<Witness, "whyClosed">;
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
   readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "callStats">>;
@@ -116,12 +117,15 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   await raft.start();
   const stopped = new AbortController();
   const proposing = withTimes(disk.guarded(raft));
+  const missingData = options.witness.whyClosed;
   const kv = createKv({
     raft: proposing,
     store,
     quotaBytes: mibToBytes(settings.quotaMib),
     memory,
     onFull: (reason) => logger.error("raises the alarm NOSPACE: delete keys, compact, then disarm it", { reason }),
+    // An expiry raises the revision, with which old disks could reach the witness's record.
+    mayExpire: () => missingData() === undefined,
     keptHistoryMs: settings.autoCompactionRetention,
     maxRequestBytes: settings.maxRequestKib * 1024,
   });
@@ -135,7 +139,14 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     checkMembers: () => checkMembersSupportUsers(raft),
     onWrongPassword: (user, address) => logger.warn("a wrong password", { user, address }),
   });
-  const { auth, whyClosed } = gateClients(ungated, { store, raft, settings, logger, signal: stopped.signal });
+  const { auth, whyClosed } = gateClients(ungated, {
+    store,
+    raft,
+    settings,
+    missingData,
+    logger,
+    signal: stopped.signal,
+  });
   const ports = new EtcdPorts(raft);
   const etcd = await serveEtcd({
     kv,
@@ -174,6 +185,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
     whyClosed,
+    missingData,
     hasLeader: () => raft.status().leader !== undefined,
     isClusterComplete: () => askIfClusterComplete(raft, reconciler),
     membershipStatusOf: (id) => membershipStatusOf(raft, id),

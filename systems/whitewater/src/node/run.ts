@@ -6,12 +6,14 @@ import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { damageIn } from "@coracle/base/integrity";
-import { connectKube, isInCluster, type KubeClient } from "@coracle/kube";
+import type { KubeClient } from "@coracle/kube";
 import {
   createHealth,
   createLogger,
+  createWitness,
   type Discovery,
   type HealthServer,
+  kubeWitness,
   type Logger,
   loadConfig,
   monitorIntegrity,
@@ -20,11 +22,11 @@ import {
   requestGuard,
   runPod,
   trustedNetworks,
+  type Witness,
 } from "@coracle/pod";
 import { openJwt } from "../auth/jwt.ts";
 import { parseTokenOption } from "../auth/token-option.ts";
 import type { Tokens } from "../auth/tokens.ts";
-import { messageOf } from "../errors.ts";
 import { askMembership } from "../http/dial.ts";
 import { type HttpServer, serveHttp } from "../http/server.ts";
 import { tlsFiles } from "../http/tls.ts";
@@ -39,6 +41,7 @@ import { createDiskGuard } from "./disk-guard.ts";
 import { liveness, readiness } from "./health.ts";
 import { clusterIdOf, hostsOf, type OwnPod, ownPodOf } from "./identity.ts";
 import { VolumeIntegrity } from "./integrity.ts";
+import { connectIfNeeded } from "./kube.ts";
 import { leaveIfScaledDown, waitForOthers } from "./leaving.ts";
 import { type MemberOptions, startMember, type WhitewaterMember } from "./member.ts";
 import { membersSecret } from "./members-secret.ts";
@@ -48,6 +51,7 @@ import { PeerAuth } from "./peer-auth.ts";
 import { startDiscovery } from "./peers.ts";
 import { mibToBytes, SETTINGS, type ServerSettings } from "./settings.ts";
 import { formerPodOfVolume, untilMemberEnds } from "./supervise.ts";
+import { witnessedStore } from "./witness.ts";
 
 /** Discovery for a pod without peers. */
 const NO_DISCOVERY: Pick<Discovery, "peers" | "staleMs" | "source"> = {
@@ -76,6 +80,7 @@ interface ProcessResources extends Pick<MemberOptions, "host" | "tls" | "peerAut
   readonly source: MemberOptions["discovery"] & Pick<Discovery, "peers">;
   readonly memberRecord: MemberRecord;
   readonly integrity: VolumeIntegrity;
+  readonly witness: Witness;
   readonly guard: ReturnType<typeof requestGuard>;
 }
 
@@ -100,7 +105,7 @@ class Server {
 
   async run(): Promise<PodRuntime> {
     const resources = await this.#open();
-    const { health, integrity } = resources;
+    const { health, integrity, witness } = resources;
     const monitor = monitorIntegrity({
       source: integrity,
       quarantine: integrity,
@@ -130,6 +135,7 @@ class Server {
             pod.supervise("member", (signal) => this.#runMember(resources, pod, signal).catch(ignoreAbort(signal))),
           stop: (signal) => this.#leave(signal),
         },
+        { name: "witness", start: () => witness.start(), stop: () => witness.stop() },
         { name: "integrity", start: () => monitor.start(), stop: () => monitor.stop() },
       ],
     });
@@ -143,7 +149,7 @@ class Server {
     const forClients = { clientTls: clientTls(this.#settings, tls), tokens: await this.#tokens() };
     const health = await createHealth();
     const metrics = registerMetrics(health.metrics);
-    const kube = await this.#kube();
+    const kube = await connectIfNeeded(this.#settings, logger);
     const discoveryKube = this.#settings.labelSelector === undefined ? undefined : kube;
     const discovery = startDiscovery(this.#settings, discoveryKube, logger, {
       onQuestion: () => metrics.countDnsQuery(),
@@ -178,6 +184,7 @@ class Server {
     );
     health.live("disk", liveness(dataDir));
     const host = this.#settings.host ?? (self.inKubernetes ? undefined : self.ip);
+    const access = kubeWitness(this.#settings.witness);
     const guard = requestGuard({ hosts: hostsOf(self, this.#settings) });
     return {
       tls,
@@ -189,6 +196,13 @@ class Server {
       locations,
       memberRecord,
       integrity: new VolumeIntegrity(memberRecord, logger),
+      witness: createWitness({
+        access,
+        data: [witnessedStore(() => this.#member)],
+        health,
+        prefix: "whitewater",
+        logger,
+      }),
       peerAuth,
       disk,
       host,
@@ -327,16 +341,6 @@ class Server {
   async #tokens(): Promise<Tokens | undefined> {
     const jwt = parseTokenOption(this.#settings.authToken);
     return jwt && openJwt(jwt);
-  }
-
-  async #kube(): Promise<KubeClient | undefined> {
-    const { labelSelector, membersSecret } = this.#settings;
-    if ((labelSelector ?? membersSecret) === undefined || !isInCluster(process.env)) return undefined;
-    return connectKube({ env: process.env }).catch((error: unknown) => {
-      if (labelSelector !== undefined) throw error;
-      this.#logger.warn("could not read the members' Secret from the Kubernetes API", { reason: messageOf(error) });
-      return undefined;
-    });
   }
 
   #leaderAddress(locations: PodLocations): string | undefined {

@@ -128,6 +128,9 @@ export const SETTINGS = {
   membersSecret: setting.string({
     help: "Kubernetes Secret with that secret; the first member fills in its empty key `secret`",
   }),
+  witness: setting.string({
+    help: "ConfigMap that records how far the store has come, so that lost disks are noticed; not for pods without volumes",
+  }),
   membersProof: setting.oneOf({
     help: "whether other members must prove that they know that secret; optional while some have none",
     values: ["required", "optional"],

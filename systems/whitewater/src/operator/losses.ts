@@ -3,13 +3,14 @@ import type { BackupContext, Loss } from "@coracle/backup";
 import { storeText } from "../archive/source.ts";
 import type { ClusterAnswer } from "../cli/text.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
-import { type MemberPod, memberPods, statusOf } from "./pods.ts";
+import { type MemberPod, memberPods, statusOf, waitingMember } from "./pods.ts";
 
 const dataLoss = (text: string): Loss[] => [{ kind: "data", text }];
 
 /** `fate` follows "would be". A store without keys still has its history, unless nobody ever wrote to it. */
 export async function lossOfStore(context: BackupContext, fate: string): Promise<Loss[]> {
-  const status = await firstStatus(context, await memberPods(context));
+  const pods = await memberPods(context);
+  const status = (await firstStatus(context, pods)) ?? (await waitingMember(context, pods))?.waiting;
   if (!status) return dataLoss(`No ready member says what the store holds. All of it would be ${fate}.`);
   const { keys, revision } = status;
   if (revision === FIRST_REVISION) return [];

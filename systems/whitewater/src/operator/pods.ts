@@ -9,6 +9,8 @@ export interface MemberPod {
   readonly name: string;
   readonly container: string;
   readonly isReady: boolean;
+  /** What it says, if it waits for a restore. */
+  readonly waiting?: ClusterAnswer;
 }
 
 export async function memberPods({ kube, namespace, installation }: BackupContext): Promise<MemberPod[]> {
@@ -20,16 +22,32 @@ export async function memberPods({ kube, namespace, installation }: BackupContex
   }));
 }
 
-/** During an election no member is ready, so this waits. Undefined if there are no pods, or the time is over. */
-export async function readyMember(context: BackupContext): Promise<MemberPod | undefined> {
-  let pods: MemberPod[] = [];
+/**
+ * A member that is ready, or else one that waits for a restore. During an election there is neither, so this waits.
+ * Undefined if there are no pods, or the time is over.
+ */
+export async function usableMember(context: BackupContext): Promise<MemberPod | undefined> {
+  let found: MemberPod | undefined;
   await waitFor(context, "a ready member", async () => {
-    pods = await memberPods(context);
-    return pods.length === 0 || pods.some(({ isReady }) => isReady);
+    const pods = await memberPods(context);
+    found = pods.find(({ isReady }) => isReady) ?? (await waitingMember(context, pods));
+    return pods.length === 0 || found !== undefined;
   }).catch((error: unknown) => {
     if (!isBackupError(error, "timeout")) throw error;
   });
-  return pods.find(({ isReady }) => isReady);
+  return found;
+}
+
+/** A member of a cluster that has a leader, but has lost data. Only the leader can tell that from lagging. */
+export async function waitingMember(
+  context: BackupContext,
+  pods: readonly MemberPod[],
+): Promise<MemberPod | undefined> {
+  for (const pod of pods) {
+    const status = await statusOf(context, pod);
+    if (status?.missingData !== undefined && status.self.role === "leader") return { ...pod, waiting: status };
+  }
+  return undefined;
 }
 
 /** The member that has applied most, for a cluster without a quorum. Undefined if none answers. */

@@ -120,6 +120,10 @@ class ReplicatedStore implements Store {
     return this.#state.stagedRestore;
   }
 
+  get isRestored(): boolean {
+    return this.#state.finishedRestore !== undefined;
+  }
+
   get accounts(): State["accounts"] {
     return this.#state.accounts;
   }

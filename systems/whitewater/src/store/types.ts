@@ -48,6 +48,8 @@ export interface Store extends StateMachine {
   readonly staleLeases: ReadonlySet<bigint>;
   /** The restore whose parts are being collected. */
   readonly stagedRestore: StagedRestore | undefined;
+  /** Whether a restore has ever replaced its content. */
+  readonly isRestored: boolean;
   readonly massChanges: Pick<MassChanges, "between">;
   /** A snapshot of only what readers can see. */
   backup(): AsyncIterable<Uint8Array>;

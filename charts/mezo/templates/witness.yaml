@@ -1,0 +1,2 @@
+{{- include "common.init" . }}
+{{ include "common.witness" (dict "root" .) }}

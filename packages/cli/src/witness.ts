@@ -1,0 +1,97 @@
+/** What `coracle status` says about members whose disks are older than their witness says, or empty. */
+import { type MissingData, WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
+import { type KubeClient, nameOf } from "@coracle/kube";
+import type { BackupStatus } from "./backups/status.ts";
+import type { DataPod } from "./data-pods.ts";
+import { namespaceOf, refOf, type SystemDeployment } from "./deployment.ts";
+import { type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
+import { getFromPod } from "./metrics.ts";
+
+export interface MemberWitness extends WitnessReport {
+  readonly member: string;
+}
+
+/** Data that no running member has. */
+export interface DataLoss {
+  /** The members that wait for it. */
+  readonly members: readonly string[];
+  readonly restore: string;
+  readonly accept: string;
+}
+
+/** Leaves out the members that don't answer, and those of systems or releases without a witness. */
+export async function witnessesOf(kube: KubeClient, pods: readonly DataPod[]): Promise<MemberWitness[]> {
+  const answers = pods.map(async ({ pod, port }) => {
+    const answer = (await getFromPod(kube, pod, port, WITNESS_PATH).catch(() => undefined)) as
+      | WitnessReport
+      | undefined;
+    return Array.isArray(answer?.missing) ? [{ ...answer, member: nameOf(pod) }] : [];
+  });
+  return (await Promise.all(answers)).flat();
+}
+
+export function witnessReason(members: readonly MemberWitness[], name: string): string | undefined {
+  const reasons = members.find(({ member }) => member === name)?.missing.map(({ reason }) => reason) ?? [];
+  return reasons.length > 0 ? `serves nobody: ${[...new Set(reasons)].join("; ")}` : undefined;
+}
+
+export function witnessWarnings(members: readonly MemberWitness[]): string[] {
+  const [first, ...others] = members.filter(({ problem }) => problem !== undefined);
+  if (!first) return [];
+  const names = [first, ...others].map(({ member }) => member).join(", ");
+  return [
+    `A loss of all disks may go unnoticed: ${names} can't use the ConfigMap ${first.configMap}: ${first.problem}`,
+  ];
+}
+
+interface Commands {
+  /** `coracle restore SYSTEM`, with the flags that select the installation. */
+  readonly restore: string;
+  /** `kubectl`, with the flags that select the cluster and the namespace. */
+  readonly kubectl: string;
+  /** Whether the archive is encrypted. */
+  readonly needsKey?: boolean;
+}
+
+export const commandsFor = (
+  deployment: SystemDeployment,
+  clusterRef: ClusterRef,
+  backups: BackupStatus | undefined,
+): Commands => ({
+  needsKey: backups !== undefined && "keys" in backups,
+  restore: `${coracleCommand(clusterRef.home)} restore ${deployment.system.name}${targetFlags(refOf(clusterRef, deployment))}`,
+  kubectl: `${kubectlCommand(clusterRef)} -n ${namespaceOf(deployment)}`,
+});
+
+/** Undefined while waiting helps. `isAnyReady` covers members that have no witness to report on. */
+export function dataLossOf(
+  members: readonly MemberWitness[],
+  isAnyReady: boolean,
+  commands: Commands,
+): DataLoss | undefined {
+  const { kubectl, needsKey } = commands;
+  const restore = needsKey ? `${commands.restore} --backup-key backup.key` : commands.restore;
+  const isLost = ({ record, isOnlyCopy, consent }: MissingData): boolean =>
+    consent !== undefined &&
+    (isOnlyCopy || (!isAnyReady && members.every(({ missing }) => missing.some((each) => each.record === record))));
+  const waiting = members.filter(({ missing }) => missing.some(isLost));
+  const [first] = waiting;
+  if (!first) return undefined;
+  const lost = waiting.flatMap(({ missing }) => missing.filter(isLost));
+  const names = waiting.map(({ member }) => member);
+  const isOwnDataOnly = lost.every(({ isOnlyCopy }) => isOnlyCopy);
+  const consents = [...new Set(lost.map(({ consent }) => consent))].join(" ");
+  return {
+    members: names,
+    restore: isOwnDataOnly ? names.map((name) => `${restore} --only ${name}`).join(" && ") : restore,
+    accept: `${kubectl} annotate --overwrite configmap ${first.configMap} ${consents}`,
+  };
+}
+
+export const dataLossLines = ({ members, restore, accept }: DataLoss): string[] => [
+  "Data is missing",
+  `  The disks of ${members.join(", ")} are empty or old, and no running member has what they lack.`,
+  "  If a member that is down may have it, or if the volumes still exist, bring those back first.",
+  `  To restore the newest backup: ${restore}`,
+  `  To go on without that data instead: ${accept}`,
+];

@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { dataLossOf } from "../src/witness.ts";
+
+const commands = { restore: "coracle restore blockchain", kubectl: "kubectl -n shop" };
+const chain = { record: "store", reason: "", isOnlyCopy: false, consent: "a/store=1" };
+const keys = { record: "keys.miner-0", reason: "", isOnlyCopy: true, consent: "a/keys.miner-0=2" };
+const members = (...lists) => lists.map((missing, n) => ({ member: `miner-${n}`, configMap: "witness", missing }));
+
+test("a member that can catch up from another is no loss", () => {
+  expect(dataLossOf(members([chain], []), false, commands)).toBeUndefined();
+  expect(dataLossOf(members([chain]), true, commands)).toBeUndefined();
+});
+
+test("members that have not read the witness yet are no loss", () => {
+  expect(dataLossOf(members([{ ...chain, consent: undefined }]), false, commands)).toBeUndefined();
+});
+
+test("after a loss of all disks, one command restores and one accepts everything", () => {
+  expect(dataLossOf(members([chain, keys], [chain]), false, commands)).toEqual({
+    members: ["miner-0", "miner-1"],
+    restore: "coracle restore blockchain",
+    accept: "kubectl -n shop annotate --overwrite configmap witness a/store=1 a/keys.miner-0=2",
+  });
+});
+
+test("lost wallets are restored without the chain, and their consent does not cover it", () => {
+  expect(dataLossOf(members([chain, keys], []), true, commands)).toEqual({
+    members: ["miner-0"],
+    restore: "coracle restore blockchain --only miner-0",
+    accept: "kubectl -n shop annotate --overwrite configmap witness a/keys.miner-0=2",
+  });
+});

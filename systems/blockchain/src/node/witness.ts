@@ -1,0 +1,81 @@
+/** What the witness in the cluster records of a node: the chain, which all nodes share, and the node's own wallets. */
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { replaceFile } from "@coracle/base/files";
+import type { WitnessedData } from "@coracle/pod";
+import type { Chain } from "../chain/types.ts";
+import type { WalletRecord } from "../wallet/file/document.ts";
+import { decodeWallets } from "../wallet/file/format.ts";
+
+const RESTORED_FILE = "restored-at";
+/** In `notesDirOf`, while the node knows that it lacks wallets. */
+export const MISSING_WALLETS_FILE = "missing-wallets.json";
+
+/** The folder of the wallet file's lock. It is on the wallets' volume, and in no backup. */
+export const notesDirOf = (walletFile: string): string => `${resolve(walletFile)}.lock`;
+
+/** Tells the next start that the data has gone back on purpose. */
+export const noteRestore = (dir: string): Promise<void> =>
+  replaceFile(join(dir, RESTORED_FILE), `${new Date().toISOString()}\n`);
+
+function restoredAtMsIn(dir: string): number | undefined {
+  const file = join(dir, RESTORED_FILE);
+  return (existsSync(file) && Date.parse(readFileSync(file, "utf8").trim())) || undefined;
+}
+
+/** All chains of a network have the same genesis, and the one with most work wins. So only the height counts. */
+export function witnessedChain(
+  dir: string,
+  openChain: () => Pick<Chain, "network" | "tip" | "makeDurable"> | undefined,
+): WitnessedData {
+  const restoredAtMs = restoredAtMsIn(dir);
+  return {
+    record: "store",
+    mayGoBack: true,
+    lossFile: join(dir, "missing-blocks.json"),
+    read() {
+      const chain = openChain();
+      return chain && { store: chain.network.name, position: chain.tip.height, restoredAtMs };
+    },
+    async settle(height) {
+      await openChain()?.makeDurable();
+      return height;
+    },
+  };
+}
+
+/** Call this before the node opens its wallets. `isOpen` says whether it has. */
+export function witnessedWallets(pod: string, walletFile: string, isOpen: () => boolean): WitnessedData {
+  const dir = notesDirOf(walletFile);
+  const facts = { store: "wallets", position: 0, isEmpty: !existsSync(dir), restoredAtMs: restoredAtMsIn(dir) };
+  let last = { version: "", holds: [] as readonly string[] };
+  return {
+    record: `keys.${pod}`,
+    isOnlyCopy: true,
+    lossFile: join(dir, MISSING_WALLETS_FILE),
+    read() {
+      if (!isOpen()) return undefined;
+      try {
+        const info = statSync(walletFile, { throwIfNoEntry: false });
+        const version = info ? `${info.ino}/${info.mtimeMs}/${info.size}` : "";
+        if (version !== last.version)
+          last = { version, holds: info ? namesOf(decodeWallets(readFileSync(walletFile, "utf8")).wallets) : [] };
+        return { ...facts, holds: last.holds };
+      } catch {
+        // The scrubber reports the damage, and writes the file anew.
+        return undefined;
+      }
+    },
+  };
+}
+
+/**
+ * Names the wallets by their public keys, since a node that finds no `default` makes another. Whoever
+ * may read the ConfigMap learns nothing from a hash.
+ */
+function namesOf(wallets: readonly WalletRecord[]): readonly string[] {
+  return wallets
+    .flatMap(({ accounts, descriptors }) => accounts?.["84"] ?? descriptors?.[0]?.descriptor ?? [])
+    .map((key) => `wallet ${createHash("sha256").update(key).digest("hex").slice(0, 8)}`);
+}
