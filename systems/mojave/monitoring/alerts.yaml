@@ -35,6 +35,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Its pods are gone, or Prometheus has never reached them."
           action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} says whether they run. If they do, look at Prometheus' targets."
           runbook: docs/guides/monitoring.md#all-pods-are-gone
+      - alert: MojaveHeldByBitcoin
+        expr: max by (namespace, installation) (mojave_is_held) > 0
+        for: 2m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The sequencers have not read Bitcoin, or it contradicts their disks. They make nothing."
+          action: "kubectl -n {{ $labels.namespace }} exec LEADER -- mojave-sequencer health says which, and what to run."
+          runbook: docs/guides/mojave-troubleshooting.md#mojaveheldbybitcoin
       - alert: MojavePaused
         expr: max by (namespace, installation) (mojave_is_paused) > 0
         for: 30m
@@ -141,7 +149,7 @@ groups:
         expr: max by (namespace, installation) (mojave_bridge_shortfall_btc > 0)
         labels: { severity: critical, installation: *name }
         annotations:
-          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The bridge lacks {{ $value }} BTC on Bitcoin."
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The bridge lacks {{ $value }} BTC on Bitcoin, and pays no withdrawal."
           action: "mojave-sequencer bridge, in any sequencer's pod, says why and how to make up for it. coracle audit mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the transfers."
           runbook: docs/guides/mojave-troubleshooting.md#mojavebridgeshortfall
       - alert: MojaveChainRefused

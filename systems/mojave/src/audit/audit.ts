@@ -20,7 +20,7 @@ import { hasForgottenAddresses, watchedAddress } from "../bridge/watch-list.ts";
 import { vaultsIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
-import { numberOf, recordNames } from "../records/names.ts";
+import { numberOf, recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { readBitcoin } from "./bitcoin.ts";
@@ -147,6 +147,9 @@ async function coinsUpTo(start: BlockRef, unspent: () => Promise<readonly Unspen
 
 /** The block before the first that the bridge has read, the height of the last, and what it lacked there. */
 function progressIn(records: Records) {
+  // Payouts for the blocks that are missing here would look like a shortfall, and a cover can't be taken back.
+  const stopped = textIn(records, recordNames.stopped);
+  if (stopped) throw new MojaveError("refused", `Nothing was audited, because the sequencers have stopped. ${stopped}`);
   const [key, locator] = [records.get(recordNames.key), records.get(recordNames.bridgeLocator)];
   const start = key && locator && decodeLocator(locator).at(-1);
   if (start) return { start, scanned: scannedHeight(records), recordedShortfall: shortfallIn(records) ?? 0n };

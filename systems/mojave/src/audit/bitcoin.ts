@@ -122,7 +122,7 @@ class BitcoinScan {
       if (deposit?.to !== "" || outflow > deposit.satoshis) continue;
       deposits.delete(id);
       payments.delete(payment);
-      refunds.push({ id, script: payment.script });
+      refunds.push({ id, script: payment.script, height: payment.height });
     }
     return {
       ...{ deposits: [...deposits.values()], payments: [...payments], consolidationFees: this.consolidationFees },

@@ -1,10 +1,12 @@
 /** Adds to an audit what Bitcoin has at the bridge's addresses outside its reserves, and compares it with the records. */
+
 import { type AuditReport, btc, type Difference } from "@coracle/bridge";
 import { EMPTY, toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
 import { scriptOf } from "../bridge/payout.ts";
 import { refundOrders } from "../bridge/refunds.ts";
 import { unsweptAt } from "../bridge/unswept.ts";
+import { ownTakeoverHeight } from "../forced/takeovers.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
@@ -64,13 +66,19 @@ export function spentFindings({ taken, refunds, deposits }: BitcoinSide, records
   const orderedScript = (id: string) => toHex(scriptOf(orders.get(id) ?? "", networkOf(chain)) ?? EMPTY);
   const isKnown = ({ id, script }: SeenRefund) =>
     (orders.has(id) && script === orderedScript(id)) || script === textIn(records, recordNames.acceptedRefund(id));
-  const unordered = refunds
-    .filter((refund) => refund.script && !isKnown(refund))
+  const unknown = refunds.filter((refund) => refund.script && !isKnown(refund));
+  // The orders of earlier sequencers are not on Bitcoin. The signers had to approve each of those refunds.
+  const takenOverAt = ownTakeoverHeight(records) ?? -1;
+  const inherited = unknown.filter(({ height }) => height <= takenOverAt);
+  const unordered = unknown
+    .filter((refund) => !inherited.includes(refund))
     .map(({ id, script }): Difference => {
       const problem = `was refunded to the script ${script} without an order in the records: its keys may be stolen. If the refund was yours, or you have repaid the sender, run: mojave-sequencer accept-refund ${id} ${script}`;
       return { direction: "deposit", id, problem };
     });
   const byHand = refunds.filter(({ script }) => !script);
   const note = `who has spent stray payments that name no account (${byHand.length}, such as ${byHand[0]?.id})`;
-  return { differences: [...differences, ...unordered], unchecked: byHand.length > 0 ? [note] : [] };
+  const earlier = `who has ordered the refunds from before the takeover (${inherited.length}, such as ${inherited[0]?.id})`;
+  const unchecked = [...(byHand.length > 0 ? [note] : []), ...(inherited.length > 0 ? [earlier] : [])];
+  return { differences: [...differences, ...unordered], unchecked };
 }

@@ -35,6 +35,8 @@ export interface TakenCoin extends OutsideCoin {
 export interface SeenRefund {
   readonly id: string;
   readonly script: string;
+  /** Of the refund's block. */
+  readonly height: number;
 }
 
 /** OP_RETURN, and a push of 20 bytes. */
@@ -85,9 +87,9 @@ export class UnsweptScan {
     const isFeeAllowed = isMostOfIt && (!coin.isAtAccount || 10n * output.value >= 9n * coin.satoshis);
     if (isFeeAllowed && this.#isVault(output.script) && isForAccount) return;
     if (isMostOfIt && payoutTagIn(transaction)?.first === REFUND)
-      this.refunds.push({ id: coin.id, script: toHex(output.script) });
+      this.refunds.push({ id: coin.id, script: toHex(output.script), height });
     else if (coin.to) this.taken.push({ ...coin, by: transaction.id, height });
-    else this.refunds.push({ id: coin.id, script: "" });
+    else this.refunds.push({ id: coin.id, script: "", height });
   }
 
   #isVault(script: Bytes): boolean {

@@ -4,6 +4,7 @@
  *     {"format":"mojave backup 1","epoch":3,"index":1042,"height":500,"checksum":"..."}    and a line feed
  *     a snapshot, as sequencers send it to one whose disk is empty
  */
+
 import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { renameDurably } from "@coracle/base/files";
@@ -19,6 +20,7 @@ import { openRecords } from "../records/store.ts";
 import { localRecordNames, positionIn } from "../sequencer/log-position.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import { SequencerState } from "../sequencer/state.ts";
+import { changesOfRestore } from "../settlement/authority.ts";
 import { encodeHead, readHead } from "./header.ts";
 import { mayHaveOtherKey } from "./other-key.ts";
 
@@ -42,6 +44,8 @@ export interface RestoreOptions {
   readonly network: Network;
   /** Called once the backup is read and checked. It may add blocks and records. If it rejects, so does the restore. */
   readonly extend?: ((node: ChainNode, records: RecordStore) => Promise<void>) | undefined;
+  /** Whether the sequencers are to replace the commitments on Bitcoin that the backup lacks. Default: they stop. */
+  readonly isForced?: boolean | undefined;
   /** Called with the hash of the backup's newest block, and with the bridge addresses (vaults) in its records. */
   readonly onRestored?: (hash: Bytes, vaults: RecordedVaults) => void;
   /** Called with each folder in which `replaceByBackup` has kept former data, now or earlier. */
@@ -83,7 +87,7 @@ export async function replaceByBackup(options: RestoreOptions, chunks: AsyncIter
 }
 
 async function restoreInto(
-  { dir, id, network, extend, onRestored }: RestoreOptions,
+  { dir, id, network, extend, isForced = false, onRestored }: RestoreOptions,
   chunks: AsyncIterable<Bytes>,
 ): Promise<number> {
   const { head, rest } = await readHead(chunks);
@@ -96,6 +100,7 @@ async function restoreInto(
     await state.restore(head, rest);
     await state.flush();
     await extend?.(node, records);
+    records.write(changesOfRestore(isForced, Date.now()));
     await records.flush();
     // Create the log last: without one, the sequencer ignores everything else in the folder.
     await beginLog({ dir: logDirIn(dir), id, at: positionIn(records, localRecordNames.flushed) });

@@ -68,6 +68,8 @@ export class Bridge {
 
   /** Does what can be done now. Resolves with true if the next round need not wait. */
   async round(): Promise<boolean> {
+    // On an old disk, it would number mints differently from the blocks that a restore adds, and see a false shortfall.
+    if (this.#context.isHeld?.() && !this.#context.isAwaited?.()) return false;
     if (!totalsIn(this.#context.records).isCurrent) await upgradeRecords(this.#context);
     const locator = await this.#begin();
     const lackedChecks = this.#lacksChecks;
@@ -81,6 +83,7 @@ export class Bridge {
     if (await this.#isNodeBehind(locator[0])) return false;
     await report(this.#context, "rebuilt", undefined);
     await this.#recentBlocks.update(locator[0]);
+    if (this.#context.isHeld?.()) return false;
     if (await this.#awaitsUpgrade()) return this.#rescan(locator[0]);
     if (!(await this.#refunder.round())) await this.#payer.pay();
     return (await this.#sweeper.round()) || this.#rescan(locator[0]);

@@ -38,6 +38,10 @@ export interface BridgeContext extends Pick<Term, "records" | "record" | "logger
   readonly hasOlderStandby?: (() => boolean) | undefined;
   /** Whether a release that knows no unswept coins could still lead. */
   readonly isUpgrading?: (() => boolean) | undefined;
+  /** Whether the sequencers may be behind Bitcoin, or deposed. The bridge then leaves the records as they are. */
+  readonly isHeld?: (() => boolean) | undefined;
+  /** Whether it must read on while it is held, so that a takeover can be judged. It pays nothing even then. */
+  readonly isAwaited?: (() => boolean) | undefined;
 }
 
 /** Oldest first. Without custody, the address of the sequencers' key is the only one. */

@@ -3,18 +3,18 @@
 import { type BridgeHealth, btc, type Transfer } from "@coracle/bridge";
 import { codeOf } from "../errors.ts";
 import { activationIn } from "../records/activation.ts";
-import { mintIn, nextMintNumber, origins, unusedMintNumber, WEI_PER_SATOSHI } from "../records/mints.ts";
+import { mintIn, nextMintNumber, origins, unusedMintNumber } from "../records/mints.ts";
 import { numberOf, recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { legacyCursorIn, nextIndexed } from "./cursors.ts";
 import { depositTransfer, unsweptNotice } from "./deposit-transfers.ts";
 import type { UncreditedDeposit } from "./deposits.ts";
 import { decodeJson, totalsIn } from "./draft.ts";
-import { advancedFees } from "./payments.ts";
 import { pendingPayouts } from "./payout.ts";
 import { MAX_PAYMENTS } from "./plan.ts";
 import { problemIn, problemsIn } from "./problems.ts";
 import { isRescanning } from "./rescan.ts";
+import { knownShortfall } from "./shortfall.ts";
 import { type BridgeView, withdrawalTransfer } from "./transfers.ts";
 import type { DueRecord } from "./withdrawal-queue.ts";
 
@@ -75,10 +75,8 @@ export function countWithdrawals({ records, rollup }: BridgeView): number {
 
 /** In wei. Undefined while the totals are stale, or show no shortfall but may be incomplete. */
 export function shortfallIn(records: Records): bigint | undefined {
-  const { isCurrent, held, owed } = totalsIn(records);
-  if (!isCurrent || problemIn(records, "rebuilt")) return undefined;
-  const shortfall = owed > held ? owed - held - advancedFees(records) : 0n;
-  if (shortfall > 0n) return shortfall * WEI_PER_SATOSHI;
+  const shortfall = knownShortfall(records);
+  if (shortfall !== 0n) return shortfall;
   return isRescanning(records) || problemIn(records, "behind") ? undefined : 0n;
 }
 

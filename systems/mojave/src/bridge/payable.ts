@@ -1,4 +1,5 @@
 /** Selects the withdrawals that `plan.ts` may put into the next payout. `vault` is the bridge's current address. */
+
 import { areEqual, EMPTY } from "@coracle/evm";
 import type { Records } from "../records/records.ts";
 import type { BridgeContext } from "./context.ts";
@@ -6,15 +7,17 @@ import { withLimitInForce } from "./fee-limit.ts";
 import { consolidationFeesOf } from "./payments.ts";
 import { pendingPayouts, scannedHeight } from "./payout.ts";
 import { MAX_PAYMENTS, type PendingWithdrawal } from "./plan.ts";
+import { hasShortfall } from "./shortfall.ts";
 import { firstForSigners, rotatedScripts, type Vault } from "./vaults.ts";
 import { dueFrom, dueIn, type IndexedWithdrawal } from "./withdrawal-queue.ts";
 
 /**
  * The oldest withdrawals whose blocks are settled on Bitcoin, and that are in no pending payout. Those that could not
- * be paid last time (`obstacle`) don't count towards `MAX_PAYMENTS`.
+ * be paid last time (`obstacle`) don't count towards `MAX_PAYMENTS`. None while the bridge has a shortfall.
  */
 export function payableWithdrawals(context: BridgeContext, vault: Vault | undefined): readonly PendingWithdrawal[] {
   const { records } = context;
+  if (hasShortfall(records)) return [];
   const settled = context.settled() ?? -1n;
   const sent = new Set(pendingPayouts(records).flatMap(({ numbers }) => numbers));
   const due: IndexedWithdrawal[] = [];

@@ -1,4 +1,5 @@
 /** Refunds deposits without an account from the reserves (`refunds.ts`), one at a time, between two payouts. */
+
 import { parseOutpoint, readTransaction } from "../bitcoin/block.ts";
 import { CONFIRMATION_TARGET, isOverdue, type Wait, waitFor } from "../fees/wait.ts";
 import { bid } from "./bid.ts";
@@ -9,6 +10,7 @@ import { PayoutCoins } from "./payout-coins.ts";
 import { report } from "./problems.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
 import { refundedBy, refundOrders } from "./refunds.ts";
+import { hasShortfall } from "./shortfall.ts";
 import { planDepositRefund } from "./sweep-plan.ts";
 import { activeScript, vaultWith } from "./vaults.ts";
 
@@ -44,7 +46,7 @@ export class Refunder {
       return deposit ? [{ id, address, satoshis: BigInt(deposit.satoshis) }] : [];
     });
     if (orders.length === 0) await report(this.#context, "refund", undefined);
-    if (orders.length === 0 || pendingPayouts(records).length > 0) return false;
+    if (orders.length === 0 || pendingPayouts(records).length > 0 || hasShortfall(records)) return false;
     const key = [this.#recentBlocks.tip.hash, ...orders.map(({ id, address }) => id + address)].join();
     if (this.#last?.key !== key) this.#last = { key, isUnderWay: await this.#refundOne(orders) };
     return this.#last.isUnderWay;

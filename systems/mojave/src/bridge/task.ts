@@ -38,6 +38,10 @@ export interface BridgeOptions extends BackingOptions {
   readonly hasOlderStandby?: () => boolean;
   /** Whether a release that knows no unswept coins could still lead. Default: false. */
   readonly isUpgrading?: () => boolean;
+  /** Whether the sequencers may be behind Bitcoin, or deposed. Default: false. */
+  readonly isHeld?: () => boolean;
+  /** Whether the bridge must read Bitcoin even so. Default: false. */
+  readonly isAwaited?: () => boolean;
   /** Called before each round, with the name of Bitcoin's chain. Resolves with the same object while nothing changes. */
   readonly custody?: (term: Term, chain: string) => Promise<CustodyConfig | undefined>;
 }
@@ -77,6 +81,8 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
         settled: () => settled(records),
         hasOlderStandby: options.hasOlderStandby,
         isUpgrading: options.isUpgrading,
+        isHeld: options.isHeld,
+        isAwaited: options.isAwaited,
         ...custody,
       });
     try {

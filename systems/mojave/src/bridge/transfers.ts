@@ -1,4 +1,5 @@
 /** Finds transfers by their ids, and tells the state of each withdrawal, from any sequencer's own data. */
+
 import type { Transfer } from "@coracle/bridge";
 import { fromHex } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
@@ -15,6 +16,7 @@ import { withFees } from "./payable.ts";
 import { pendingPayouts } from "./payout.ts";
 import { payoutTagIn } from "./payout-tag.ts";
 import type { IncludedWithdrawal, RollupView } from "./rollup.ts";
+import { hasShortfall } from "./shortfall.ts";
 import { dueIn, outcomeOf, withdrawalIn } from "./withdrawal-queue.ts";
 
 export interface BridgeView {
@@ -134,6 +136,7 @@ function dueProgress(records: Records, number: bigint): Progress {
   const obstacle = dueIn(records, number)?.obstacle;
   const waitsFor = obstacle ? lowerFeesText(records, number) : "confirmations on Bitcoin";
   if (payout) return { state: "sent", waitsFor, bitcoin: readTransaction(payout.transaction).id };
+  if (hasShortfall(records)) return { state: "stuck", waitsFor: "the operator to cover the bridge's shortfall" };
   if (obstacle === "coins") return { state: "stuck", waitsFor: "more coins in the bridge, which has too few" };
   if (obstacle) return { state: "waiting", waitsFor };
   if (!pending[0]) return { state: "waiting", waitsFor: "the leader to sign its payout" };

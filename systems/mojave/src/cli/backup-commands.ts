@@ -18,7 +18,8 @@ place of what is there, once all of it is checked. No sequencer may run on the f
 
 The sequencer that then starts on it leads, once there is no Lease any more. Start the others after that, with empty folders: they copy from it.
 
-Without --catch-up, coins that were withdrawn after the backup can be withdrawn again.
+If Bitcoin has blocks that the backup lacks, --catch-up true adds them. Without it, the sequencer stops. With --catch-up false it
+replaces them on Bitcoin, and coins that were withdrawn in them become a shortfall.
 
   mojave-sequencer restore --catch-up true --bitcoin.url URL < rollup`;
 

@@ -17,6 +17,7 @@ Examples:
 
 const VERIFY = "verify-l1";
 const FORCE = "force";
+const DEPOSIT_ADDRESS = "deposit-address";
 
 export async function runNodeProgram(argv: readonly string[]): Promise<number> {
   const root = new Command("mojave-node")
@@ -32,6 +33,9 @@ export async function runNodeProgram(argv: readonly string[]): Promise<number> {
       .description("rebuild the chain of commitments from Bitcoin, and compare it with a node's blocks");
   if (argv.includes(FORCE)) root.addCommand((await import("./force.ts")).forceCommand());
   else root.command(FORCE).description("write a signed transaction to Bitcoin, so that the sequencers must include it");
+  if (argv.includes(DEPOSIT_ADDRESS))
+    root.addCommand((await import("./node-deposit-address.ts")).depositAddressCommand());
+  else root.command(DEPOSIT_ADDRESS).description("print an account's own address on Bitcoin, and check it");
   for (const command of [transferCommand(), ...exitCommands()]) root.addCommand(command);
   return runCommandLine(root, argv);
 }

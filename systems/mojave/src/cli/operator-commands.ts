@@ -93,6 +93,17 @@ const COMMANDS: readonly OperatorCommand[] = [
     text: ({ height }: SequencerStatus) => `goes on after block ${height}`,
   },
   {
+    name: "replace-commitments",
+    help: "orders stopped sequencers to replace the commitments on Bitcoin that they lack; the last resort",
+    options: [["--force", "gives up the blocks of those commitments"]],
+    text: () => "Ordered. The leader goes on once it has read Bitcoin again. Then run: mojave-sequencer audit",
+  },
+  {
+    name: "confirm-move",
+    help: "lets sequencers go on whose disks are from another namespace or installation, which is gone for good",
+    text: () => "Recorded. The leader goes on once it has read Bitcoin again.",
+  },
+  {
     name: "switchover",
     help: "hands leadership to another sequencer",
     options: [["--to <pod>", "the next leader (default: any that is in sync)"]],

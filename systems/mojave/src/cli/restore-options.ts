@@ -11,8 +11,7 @@ export const RESTORE_OPTIONS = {
   catchUp: setting.boolean({
     placeholder: "<boolean>",
     env: "RESTORE_CATCH_UP",
-    help: "add the blocks that were committed to Bitcoin after the backup, or else restore nothing",
-    default: false,
+    help: "add the blocks that were committed to Bitcoin after the backup, or else restore nothing; false orders the sequencers to replace them (default: neither, so they stop if Bitcoin has any)",
   }),
   committedBatch: setting.integer({
     placeholder: "<number>",

@@ -14,9 +14,10 @@ import { type Bitcoin, connectBitcoin, findLag } from "../bitcoin/client.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
-import { catchUp, hasReachedBitcoin } from "../rebuild/catch-up.ts";
+import { catchUp } from "../rebuild/catch-up.ts";
 import { withProgress } from "../rebuild/progress.ts";
 import type { Records } from "../records/records.ts";
+import { hasReachedBitcoin } from "../records/stop.ts";
 import type { RestoreSettings } from "./restore-options.ts";
 
 /** A node that has only just heard of a block has it after this time. */
@@ -60,6 +61,7 @@ export async function runRestore(settings: RestoreSettings): Promise<void> {
     id: settings.id,
     network,
     extend: settings.catchUp ? extend : undefined,
+    isForced: settings.catchUp === false,
     onRestored: (hash, vaults) => {
       restored = { hash: toHex(hash), vaults };
     },

@@ -16,7 +16,7 @@ import { askKnownRules } from "../operator/known-rules.ts";
 import { serveOperator } from "../operator/serve.ts";
 import { statusOf } from "../operator/status.ts";
 import { configuredKey } from "../options/private-key.ts";
-import { liveness, readiness } from "../sequencer/health.ts";
+import { liveness, readiness, whyHeld } from "../sequencer/health.ts";
 import { followLeadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
@@ -97,6 +97,7 @@ function registerReports(health: HealthServer, sequencer: Sequencer, status: () 
   registerSettlementMetrics(health.metrics, sequencer.records);
   registerBridgeMetrics(health.metrics, () => bridgeStatus(sequencer.records, sequencer.node.chain));
   health.ready("role", readiness(sequencer));
+  health.ready("bitcoin", () => whyHeld(sequencer));
   health.live("disk", liveness(dir));
   health.serveJson("/status", status);
   // Mojave's own programs have their status at this path.

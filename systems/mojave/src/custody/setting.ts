@@ -64,8 +64,11 @@ export function scriptsOf(text = ""): readonly string[] {
   }
 }
 
-function likelyChain(text: string): string {
-  const prefix = /;\s*(bc|bcrt|cdev)1/.exec(text)?.[1];
+const likelyChain = (text: string): string => chainOfAddress(text.split(";")[1]?.trim() ?? "");
+
+/** The name of a chain of Bitcoin that has addresses like this one. */
+export function chainOfAddress(address: string): string {
+  const prefix = /^(bc|bcrt|cdev)1/.exec(address)?.[1];
   return { bc: "main", bcrt: "regtest", cdev: "devnet" }[prefix ?? ""] ?? "test";
 }
 

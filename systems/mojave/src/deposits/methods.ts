@@ -14,13 +14,15 @@ const METHODS = new Map<string, (service: Service, parameters: readonly unknown[
   ["moj_findDeposit", (service, [account, outpoint]) => service.findOne(account, outpoint)],
 ]);
 
+export const DEPOSIT_METHODS: readonly string[] = [...METHODS.keys()];
+
 /** Each call does curve arithmetic on the chain's thread. At this pace, an unpaid address is watched for 6 hours or more. */
 const GAP_MS = 100;
 const MAX_WAITING = 50;
 const LEADER_TIMEOUT_MS = 15_000;
 /** Of EIP-1474. */
-const UNAVAILABLE = -32002;
-const LIMIT_EXCEEDED = -32005;
+export const UNAVAILABLE = -32002;
+export const LIMIT_EXCEEDED = -32005;
 
 /** `leaderUrl` returns the address of the leader's JSON-RPC, if another sequencer leads. */
 export function withDeposits(others: Extension, service: Service, leaderUrl: () => string | undefined): Extension {
@@ -33,7 +35,7 @@ export function withDeposits(others: Extension, service: Service, leaderUrl: () 
       return work();
     });
   return {
-    methods: [...others.methods, ...METHODS.keys()],
+    methods: [...others.methods, ...DEPOSIT_METHODS],
     async call(method, parameters) {
       const run = METHODS.get(method);
       if (!run) return others.call(method, parameters);

@@ -1,4 +1,5 @@
 /** Serves the requests of `requests.ts` on the leader. */
+
 import { createSerialQueue } from "@coracle/base/async";
 import { fromHex, toHex } from "@coracle/evm";
 import { parseOutpoint } from "../bitcoin/block.ts";
@@ -10,6 +11,7 @@ import type { UnsweptCoin } from "../bridge/unswept.ts";
 import type { WatchedAddress } from "../bridge/watch-list.ts";
 import { vaultsIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
+import type { BitcoinGate } from "../leader/gate.ts";
 import { bitcoinChainName, recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import {
@@ -27,6 +29,7 @@ export interface DepositSources {
   /** Rejects unless this sequencer leads. */
   readonly record: (changes: readonly RecordChange[]) => Promise<void>;
   readonly bitcoin: BitcoinAddress | undefined;
+  readonly gate?: Pick<BitcoinGate, "refusal">;
 }
 
 export interface RefundOrder {
@@ -102,7 +105,9 @@ export class DepositService {
   }
 
   #bridge(): KnownBridge & { readonly bitcoin: BitcoinAddress } {
-    const { records, bitcoin } = this.#sources;
+    const { records, bitcoin, gate } = this.#sources;
+    const refusal = gate?.refusal();
+    if (refusal) throw new MojaveError("refused", refusal);
     const chain = bitcoinChainName(records);
     if (!bitcoin || !chain || !records.get(recordNames.bridgeAddress))
       throw new MojaveError("refused", "The bridge takes no deposits yet. To see why: mojave-sequencer health");

@@ -45,6 +45,8 @@ export interface FeedClient {
   finality(): Promise<Finality>;
   /** The lowest tip to suggest to wallets, in wei. */
   tip(): Promise<bigint>;
+  /** Sends a request of `deposits/relay.ts`. */
+  deposits(payload: Bytes): Promise<Bytes>;
   /** Passes a copy of the source's chain to `take`. Resolves or rejects as `take` does. */
   copy(take: TakeCopy): Promise<void>;
   stop(): Promise<void>;
@@ -56,6 +58,8 @@ export type TakeCopy = (head: CopyHead, chunks: AsyncIterable<Bytes>) => Promise
 const TIMEOUT_MS = 3 * BLOCKS_POLL_MS;
 const MIN_EMPTY_POLL_MS = 100;
 const SUBMIT_TIMEOUT_MS = 5000;
+/** A sequencer answers ten a second, and lets 50 wait. */
+const DEPOSITS_TIMEOUT_MS = 10_000;
 const RETRY_MS = { retryMinMs: 50, retryMaxMs: 1000 };
 
 /** Pauses if an empty answer came at once. A correct source long-polls; a faulty one must not cause a busy loop. */
@@ -106,6 +110,7 @@ export function connectFeed({ host, port }: FeedAddress, network: FeedNetwork): 
     }
   };
   return {
+    deposits: (payload) => call(methods.deposits, payload, DEPOSITS_TIMEOUT_MS),
     tip: async () => toInteger((await call(methods.tip, EMPTY, TIMEOUT_MS)).subarray(0, 8)),
     finality: async () => decodeFinality(await call(methods.finality, new Uint8Array(), TIMEOUT_MS)),
     blocks: (from) =>

@@ -29,6 +29,7 @@ export const networkName = ({ chainId, genesisHash }: FeedNetwork): string =>
  * - `seals`: the seals of blocks that came with a copy.
  * - `finality`: how far the blocks are on Bitcoin. Nothing proves the answer; `verify-l1` asks Bitcoin itself.
  * - `tip`: the lowest tip to suggest to wallets.
+ * - `deposits`: a request for a deposit address, passed on to a sequencer (`deposits/relay.ts`).
  */
 export const methods = {
   blocks: "blocks",
@@ -38,6 +39,7 @@ export const methods = {
   seals: "seals",
   finality: "finality",
   tip: "tip",
+  deposits: "deposits",
 } as const;
 
 /** A source answers within this time, even if it has nothing new. After a longer silence it counts as gone. */

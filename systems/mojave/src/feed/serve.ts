@@ -109,6 +109,8 @@ class Feed {
     [methods.submit]: (payload) => this.#submit(decodeTransactions(payload)),
     [methods.finality]: async () => encodeFinality(finalityOf(this.#source.chain)),
     [methods.tip]: async () => fromInteger(this.#source.minimumTip?.() ?? 0n),
+    [methods.deposits]: (payload) =>
+      this.#source.deposits?.(payload) ?? Promise.reject(new MojaveError("refused", "This feed reaches no bridge.")),
     [methods.seals]: async (payload) => sealsFrom(this.#source, numberIn(payload)),
   } satisfies Record<Exclude<keyof typeof methods, "copy">, Handler>;
 

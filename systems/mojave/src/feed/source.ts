@@ -20,6 +20,8 @@ export interface FeedSource {
    * while there is no leader.
    */
   submit(raw: readonly Bytes[]): Promise<readonly SubmitResult[]>;
+  /** Answers a request of `deposits/relay.ts`. Default: refuses it. */
+  readonly deposits?: (payload: Bytes) => Promise<Bytes>;
   /** Calls the listener when the chain has grown. */
   subscribe(listener: () => void): () => void;
 }

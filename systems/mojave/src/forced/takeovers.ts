@@ -3,7 +3,7 @@
  * but only the bridge knows which vault held the coins then, and it may be behind. So candidates are kept, and judged
  * in each round. This only spares users blocks that can never settle: readers ignore the old key whatever it does.
  */
-import { type Bytes, decodeRlp, encodeRlp, fromHex, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
+import { areEqual, type Bytes, decodeRlp, encodeRlp, fromHex, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
 import type { ChainUpdate } from "../bitcoin/follow.ts";
 import type { Draft } from "../bridge/draft.ts";
 import { scannedHeight } from "../bridge/payout.ts";
@@ -42,6 +42,24 @@ export async function recordReplacement({ records, record }: Pick<Term, "records
     : undefined;
   if (text !== textIn(records, recordNames.replaced))
     await record([[recordNames.replaced, text ? Buffer.from(text) : undefined]]);
+}
+
+/** Whether a takeover that could depose these sequencers is above the blocks that the bridge has read. */
+export function awaitsBridge(records: Records): boolean {
+  const ownNumber = successorsIn(keyHistoryIn(records)).at(-1)?.number ?? 0;
+  const unjudged = records.list(CANDIDATES, { after: recordNames.takeover(BigInt(scannedHeight(records) + 1)) });
+  return [...unjudged].some(([, value]) =>
+    (decodeRlp(value) as Candidate[]).some(([, , number]) => toInteger(number) > ownNumber),
+  );
+}
+
+/** The height of Bitcoin at which signers have named these sequencers. Undefined if they have not. */
+export function ownTakeoverHeight(records: Records): number | undefined {
+  const own = successorsIn(keyHistoryIn(records)).at(-1);
+  for (const [name, value] of own ? records.list(CANDIDATES) : [])
+    for (const [, , , , id] of decodeRlp(value) as Candidate[])
+      if (own && areEqual(id, own.id)) return Number(numberOf(name));
+  return undefined;
 }
 
 function lastSuccessor(records: Records): Successor | undefined {

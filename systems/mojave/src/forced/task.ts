@@ -12,13 +12,15 @@ import {
   startLocator,
 } from "../bitcoin/follow.ts";
 import { Draft, type YieldNow } from "../bridge/draft.ts";
+import { messageOf } from "../errors.ts";
+import type { BitcoinGate } from "../leader/gate.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { activationIn } from "../records/activation.ts";
 import { nextMintNumber, unusedMintNumber } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { addForced, findForced, undoForced } from "./queue.ts";
-import { noteTakeovers, recordReplacement } from "./takeovers.ts";
+import { awaitsBridge, noteTakeovers, recordReplacement } from "./takeovers.ts";
 
 export interface ReadContext extends Pick<Term, "records" | "record"> {
   readonly bitcoin: BlockSource;
@@ -48,8 +50,18 @@ export async function readForced({ records, record, bitcoin, chainId, yieldNow }
   return true;
 }
 
+/** Reads all new blocks, and tells the gate once it is known whether signers have deposed these sequencers. */
+export async function readToTip(context: ReadContext, gate: BitcoinGate | undefined): Promise<void> {
+  const { records } = context;
+  while (await readForced(context));
+  const isJudged = !awaitsBridge(records);
+  await recordReplacement(context);
+  if (isJudged) gate?.hasRead("takeovers");
+  else gate?.cannotRead("takeovers", "Bitcoin has a takeover, and the bridge has not read that far yet.");
+}
+
 /** Runs beside the bridge, so that no trouble with payouts makes the sequencers miss a deadline. */
-export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000): LeaderTask => ({
+export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000, gate?: BitcoinGate): LeaderTask => ({
   name: "forced transactions",
   isVital: false,
   async run(term, onWorking) {
@@ -63,12 +75,13 @@ export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000): Lea
     };
     try {
       for (; !signal.aborted; await pause(everyMs, signal)) {
-        while (await readForced(context));
-        await recordReplacement(term);
+        await readToTip(context, gate);
         onWorking?.();
       }
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (signal.aborted) return;
+      gate?.cannotRead("takeovers", messageOf(error));
+      throw error;
     }
   },
 });

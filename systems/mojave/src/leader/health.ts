@@ -19,7 +19,7 @@ export interface LeaderHealth {
   readonly blockMs: number;
   /** Why vital tasks are failing, and for how long. */
   readonly failing: { readonly reason: string; readonly forMs: number } | undefined;
-  /** Why there should be no blocks now: an operator has paused them, or too few sequencers are in sync. */
+  /** Why there should be no blocks now: an operator has paused them, they wait for Bitcoin, or too few are in sync. */
   readonly pauseReason: string | undefined;
   /** Other sequencers that could take over at once. */
   readonly successors: readonly string[];

@@ -1,9 +1,11 @@
 /** The leader's watchdog: checks its own health, and hands over to another sequencer if it can't do its work. */
+
 import { pause } from "@coracle/base/async";
 import type { LogStatus, ReplicatedLog } from "@coracle/lease-log";
 import type { Election } from "@coracle/pod";
 import { recordNames } from "../records/names.ts";
 import { BlockTimer } from "./block-timer.ts";
+import type { BitcoinGate } from "./gate.ts";
 import { assess, decodeStepDowns, encodeStepDowns, type LeaderHealth, withStepDown } from "./health.ts";
 import type { IdleTracker } from "./idle.ts";
 import type { Failure } from "./supervisor.ts";
@@ -16,6 +18,7 @@ export interface StepDownOptions {
   readonly id: string;
   readonly log: Pick<ReplicatedLog, "status" | "switchover" | "refusal">;
   readonly election: Pick<Election, "stepDown">;
+  readonly gate?: Pick<BitcoinGate, "whyHeld">;
   readonly failures: () => readonly Failure[];
   readonly blockMs: number;
   readonly idleTracker: Pick<IdleTracker, "idleMs">;
@@ -82,17 +85,20 @@ const withoutStuck = (replicas: LogStatus["replicas"], before: LogStatus["replic
   );
 
 /** An idle leader may wait with its next block, but only while nobody needs one. */
-const isBlockDue = ({ log, idleTracker, hasWork }: StepDownOptions, term: WatchedTerm, sinceBlockMs: number): boolean =>
-  whyNoBlocks(log, term) === undefined && (sinceBlockMs >= idleTracker.idleMs(term.epoch) || hasWork());
+const isBlockDue = (options: StepDownOptions, term: WatchedTerm, sinceBlockMs: number): boolean =>
+  whyNoBlocks(options, term) === undefined &&
+  (sinceBlockMs >= options.idleTracker.idleMs(term.epoch) || options.hasWork());
 
-function whyNoBlocks(log: StepDownOptions["log"], { records }: WatchedTerm): string | undefined {
+function whyNoBlocks({ log, gate }: StepDownOptions, { records }: WatchedTerm): string | undefined {
   if (records.get(recordNames.pause)) return "paused";
+  if (gate?.whyHeld()) return "it waits for Bitcoin";
   return log.refusal()?.code === "blocked" ? "too few are in sync" : undefined;
 }
 
 const logFields = ({ epoch, chain }: WatchedTerm) => ({ epoch, height: String(chain.head.number) });
 
-function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: WatchedTerm) {
+function healthOf(options: StepDownOptions, term: WatchedTerm) {
+  const { id, failures, blockMs } = options;
   const failing = failures().find(({ isVital }) => isVital);
   const stepDowns = term.records.get(recordNames.stepDowns);
   return {
@@ -100,7 +106,7 @@ function healthOf({ id, log, failures, blockMs }: StepDownOptions, term: Watched
     height: term.chain.head.number,
     blockMs,
     failing: failing && { reason: `${failing.task}: ${failing.reason}`, forMs: performance.now() - failing.since },
-    pauseReason: whyNoBlocks(log, term),
+    pauseReason: whyNoBlocks(options, term),
     stepDowns: stepDowns && decodeStepDowns(stepDowns),
   };
 }

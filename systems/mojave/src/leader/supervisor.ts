@@ -32,11 +32,11 @@ export class Supervisor {
     return [...this.#failures.values()];
   }
 
-  /** Resolves once the term is over and all tasks have ended. */
-  async run(term: Term): Promise<void> {
+  /** Resolves once the term is over and all tasks have ended. With `isHeld`, the first block waits for the other tasks. */
+  async run(term: Term, isHeld = false): Promise<void> {
     this.#failures.clear();
     // Start the other tasks after the first block: everybody is waiting for it, and their first steps would delay it.
-    const firstBlock = waitForEvent(FIRST_BLOCK_MS, term.signal, (wake) => term.chain.subscribe(wake));
+    const firstBlock = waitForEvent(isHeld ? 0 : FIRST_BLOCK_MS, term.signal, (wake) => term.chain.subscribe(wake));
     const run = async (task: LeaderTask) => {
       if (!task.isVital) await firstBlock;
       await this.#supervise(task, term);

@@ -4,12 +4,14 @@ import { pause } from "@coracle/base/async";
 import { type Address, type Bytes, ChainNode, type NodeService, type SyncProgress, withLagEvents } from "@coracle/evm";
 import { type Logger, privateFolder } from "@coracle/pod";
 import type { Checker, CheckStatus } from "../checks/checker.ts";
+import { DepositRelay } from "../deposits/relay.ts";
 import { ConflictingChainError } from "../errors.ts";
 import type { FeedAddress } from "../feed/connect.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { addAccepted, hashOrThrow } from "../feed/submit.ts";
 import { chainDirIn, type DamageOptions, openStores, type Stores } from "../integrity/stores.ts";
 import { epochOf } from "../leader/epoch.ts";
+import { keyHistoryIn } from "../leader/rotation.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { warnOfUnknownRules } from "../rules/warn.ts";
@@ -96,6 +98,7 @@ export class MojaveNode {
   readonly #sources: Sources;
   readonly #following = new Set<Promise<void>>();
   readonly #forwarder: Forwarder;
+  readonly #deposits: DepositRelay;
   /** The lowest priority fee to suggest to wallets. */
   readonly #tip = new MinimumTip();
   readonly #fromBitcoin: BitcoinFollower | undefined;
@@ -120,6 +123,14 @@ export class MojaveNode {
     });
     // Use only sources with valid blocks: others would accept transactions too.
     this.#forwarder = new Forwarder(() => this.sources.map(({ client }) => client));
+    this.#deposits = new DepositRelay({
+      chainId: chain.reader.chainId,
+      peers: () => this.sources.map(({ client }) => client.deposits),
+      sequencers: () => {
+        const first = this.#blocks.sealer;
+        return first && !missedTakeover(records, first) ? { first, keyHistory: keyHistoryIn(records) } : undefined;
+      },
+    });
     warnOfUnknownRules(chain, options.logger);
     this.#fromBitcoin = options.fromBitcoin?.(this.node, records);
   }
@@ -210,6 +221,7 @@ export class MojaveNode {
       records: this.#records,
       epoch: () => epochOf(chain.head),
       minimumTip: () => this.#tip.value,
+      deposits: this.#deposits.pass,
       submit: (raw) => Promise.all(raw.map((each) => this.#submit(each))),
       subscribe: (listener) => chain.subscribe(listener),
     };
@@ -223,7 +235,9 @@ export class MojaveNode {
     return {
       ...service,
       pool: { ...service.pool, add, minimumTip: async () => this.#tip.value },
-      extension: transferMethods(this.stores, () => this.#fromBitcoin?.checker ?? this.#blocks.checker),
+      extension: this.#deposits.extend(
+        transferMethods(this.stores, () => this.#fromBitcoin?.checker ?? this.#blocks.checker),
+      ),
       mirroredPool: this.node.pool,
       network: { peerCount: async () => this.sources.length, syncing: async () => this.#progress },
       subscribe: (listener) => {

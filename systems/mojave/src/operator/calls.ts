@@ -14,6 +14,7 @@ import { recordNames } from "../records/names.ts";
 import type { RecordChange } from "../records/records.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
+import { orderReplacement } from "../settlement/authority.ts";
 import { committerAddress, settlementStatus } from "../settlement/status.ts";
 import { pay } from "./pay.ts";
 import { rotateKey } from "./rotate.ts";
@@ -38,10 +39,15 @@ export interface Switchover {
 type Call = (sources: OperatorSources, parameters: Readonly<Record<string, string>>) => object | Promise<object>;
 
 const TIMEOUT_MS = 20_000;
+const REPLACING =
+  "This gives up the blocks that only Bitcoin has, although they may be finalized. Withdrawals that were paid in them become a shortfall. Nothing was changed. If no restore can add those blocks, run this again with --force.";
 
 export const calls: Readonly<Record<string, Call>> = {
   status: ({ status }) => status(),
-  bridge: ({ sequencer, status }) => ({ ...bridgeStatus(sequencer.records, sequencer.node.chain), ...status().bridge }),
+  bridge: ({ sequencer, status }) => {
+    const { bridge, held } = status();
+    return { ...bridgeStatus(sequencer.records, sequencer.node.chain), ...bridge, ...(held && { address: undefined }) };
+  },
   transfer: async ({ sequencer: { records, node } }, { id }) => {
     const transfers = findTransfers({ records, rollup: rollupOf(node.chain) }, id);
     // Wait for the disk: JSON-RPC reads from there, and must not give an older answer afterwards.
@@ -75,6 +81,15 @@ export const calls: Readonly<Record<string, Call>> = {
     await record(sources, [[recordNames.pause, undefined]]);
     return sources.status();
   },
+  "replace-commitments": async (sources, { force }) => {
+    requireStopped(sources);
+    if (!force) throw new MojaveError("usage", REPLACING);
+    return record(sources, [orderReplacement(Date.now())]);
+  },
+  "confirm-move": (sources) => {
+    requireStopped(sources);
+    return record(sources, [[recordNames.location, undefined]]);
+  },
   "end-batch": async (sources) => {
     // The next block, which has the transactions that wait now.
     const height = sources.sequencer.node.chain.head.number + 1n;
@@ -107,6 +122,11 @@ export const calls: Readonly<Record<string, Call>> = {
 async function record(sources: OperatorSources, changes: readonly RecordChange[]): Promise<void> {
   requireLeader(sources);
   await propose(sources.sequencer.log, { kind: "records", changes });
+}
+
+function requireStopped({ sequencer: { records } }: OperatorSources): void {
+  if (!records.get(recordNames.stopped))
+    throw new MojaveError("refused", "Bitcoin has not stopped these sequencers. See: mojave-sequencer health");
 }
 
 function depositsOf(sources: OperatorSources): Sequencer["deposits"] {

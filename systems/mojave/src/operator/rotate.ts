@@ -1,4 +1,5 @@
 /** The operator's `rotate-key`: checks that a rotation is safe, and stores the new key for `leader/rotation.ts`. */
+
 import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -13,10 +14,11 @@ import { configuredKey } from "../options/private-key.ts";
 import { bitcoinChainName, recordNames } from "../records/names.ts";
 import { policyIn } from "../records/policy.ts";
 import type { Records } from "../records/records.ts";
+import { whyStopped } from "../records/stop.ts";
 import { POLICY_VERSION } from "../sequencer/command.ts";
 import type { Sequencer } from "../sequencer/open.ts";
 import { propose } from "../sequencer/propose.ts";
-import { knowsLastCommitment, missedRotation, settledHeight } from "../settlement/status.ts";
+import { knowsLastCommitment, settledHeight } from "../settlement/status.ts";
 
 export interface RotationResult {
   readonly account: string;
@@ -59,16 +61,17 @@ function rotationTo(records: Records, key: Bytes): RotationResult | undefined {
 
 async function whyRotationIsUnsafe({ log, records, bitcoin }: Sources): Promise<string | undefined> {
   if (log.commandsVersion() < POLICY_VERSION) return "The key can be rotated once all sequencers are upgraded.";
-  const missed = missedRotation(records);
-  if (missed) return missed;
+  const stopped = whyStopped(records);
+  if (stopped) return stopped;
   if (policyIn(records).dataFrom === 0) return "The key can be rotated only with BITCOIN_DATA.";
   if (!settledHeight(records))
     return "The key can be rotated once a commitment is settled. See: mojave-sequencer settlement";
   if (!(await areDepositsWithSigners(records)))
     return "The old key would still hold the deposits. Set CUSTODY first, and wait until the signers have all of them.";
   if (!bitcoin) return "The key can be rotated only with BITCOIN_URL.";
+  const isKnown = await knowsLastCommitment(records, bitcoin);
   // The leader has gone on reading Bitcoin meanwhile.
-  if (await knowsLastCommitment(records, bitcoin)) return missedRotation(records);
+  if (isKnown || whyStopped(records)) return whyStopped(records);
   return "The Bitcoin node's last commitment is not one that this rollup knows, and may have rotated the key already. Nothing was changed. Try again once the leader and its Bitcoin node have caught up: mojave-sequencer settlement";
 }
 

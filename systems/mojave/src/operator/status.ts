@@ -8,9 +8,9 @@ import { accountsIn } from "../leader/rotation.ts";
 import type { Failure } from "../leader/supervisor.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { bitcoinChainName, lastNumber, recordNames, textIn } from "../records/names.ts";
-import { withAdvice } from "../sequencer/health.ts";
+import { lostDiskAdvice, whyHeld, withAdvice } from "../sequencer/health.ts";
 import type { Sequencer } from "../sequencer/open.ts";
-import { lastCommitted, missedRotation } from "../settlement/status.ts";
+import { lastCommitted } from "../settlement/status.ts";
 
 export interface SequencerStatus {
   readonly id: string;
@@ -37,6 +37,8 @@ export interface SequencerStatus {
   readonly inSync: readonly string[];
   /** Why an operator has paused the blocks. Undefined if they are not paused. */
   readonly paused?: string;
+  /** Why it makes no block, deposit address, commitment or payout: it has not read Bitcoin, or that contradicts it. */
+  readonly held?: string;
   readonly bridge: BridgeHealth;
   /** The sequencers' accounts, oldest first. */
   readonly accounts: readonly string[];
@@ -45,12 +47,12 @@ export interface SequencerStatus {
   /** The number of transactions that the bridge has made on Bitcoin. */
   readonly payouts: number;
   readonly problems: readonly string[];
-  /** Risks that don't fail `health`. */
+  /** What `coracle status` prints: risks that don't fail `health`, and what to do about lost disks. */
   readonly warnings: readonly string[];
 }
 
 export interface StatusSources {
-  readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "idleTracker">;
+  readonly sequencer: Pick<Sequencer, "id" | "guard" | "log" | "node" | "records" | "idleTracker" | "gate">;
   readonly failures: () => readonly Failure[];
   /** The time since the last block came, or else since the start. */
   readonly sinceBlockMs: () => number;
@@ -76,8 +78,9 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
   const { unknownRule } = node.chain.forks;
   const ageMs = sinceBlockMs();
   const idleMs = sequencer.idleTracker.idleMs(epoch);
-  const isLate = !pause && ageMs - idleMs > BLOCKS_MISSED * blockMs;
-  const outdatedKey = missedRotation(records);
+  const held = whyHeld(sequencer);
+  const isLate = !pause && !held && ageMs - idleMs > BLOCKS_MISSED * blockMs;
+  const lostDisks = primary === undefined && abstention !== undefined && lostDiskAdvice(abstention);
   const hasSingleKey = records.get(recordNames.bridgeAddress) && !records.get(recordNames.custody);
   return {
     id,
@@ -96,23 +99,25 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     committed: lastCommitted(records),
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
-    bridge: { ...bridge, problems: [...bridge.problems, ...overdue, ...failed] },
+    ...(held && { held }),
+    bridge: { ...bridge, problems: [...(held ? [held] : []), ...bridge.problems, ...overdue, ...failed] },
     accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
     storeId: textIn(records, recordNames.storeId),
     payouts: Number(lastNumber(records, "payout")),
     warnings: [
+      ...(lostDisks ? [lostDisks] : []),
       ...(hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : []),
       ...deferredWithdrawals(records),
     ],
     problems: [
       ...(unknownRule ? [unknownRule.message] : []),
-      ...(outdatedKey ? [outdatedKey] : []),
+      ...(held ? [held] : []),
       ...(data ? [`${data.state}: ${data.file}: ${data.problem}`] : []),
       ...(primary === undefined ? ["nobody leads"] : []),
       ...(primary === undefined && abstention !== undefined ? [withAdvice(abstention)] : []),
       ...(role !== "primary" || blocked === undefined ? [] : [blocked]),
       ...(isLate ? [`no block for ${secondsOf(ageMs)}`] : []),
-      ...(unsettled ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
+      ...(unsettled && !held ? [`commitments wait: ${Buffer.from(unsettled)}`] : []),
       ...(throttled ? [Buffer.from(throttled).toString()] : []),
       ...bridge.problems,
       ...overdue,

@@ -13,9 +13,9 @@ import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import { extendsHistory } from "../leader/key-history.ts";
 import { accountsIn, keyHistoryIn } from "../leader/rotation.ts";
 import type { Network } from "../network/network.ts";
-import { bitcoinChainName } from "../records/names.ts";
-import type { RecordStore, Records } from "../records/records.ts";
-import { knowsLastCommitment, recordedLedger } from "../settlement/status.ts";
+import type { RecordStore } from "../records/records.ts";
+import { hasReachedBitcoin } from "../records/stop.ts";
+import { knowsLastCommitment } from "../settlement/status.ts";
 import { rebuild } from "./backup.ts";
 import { adoptKeyHistory } from "./keys.ts";
 import { withProgress } from "./progress.ts";
@@ -37,9 +37,6 @@ export interface CatchUpOptions {
 
 const CHAIN_RESET =
   "The Bitcoin chain for tests has begun anew since the backup, so its deposits are gone. Nodes stop at the first one, until you unset their BITCOIN_URL.";
-
-export const hasReachedBitcoin = (records: Records): boolean =>
-  bitcoinChainName(records) !== undefined || recordedLedger(records) !== undefined;
 
 /** Resolves with sentences for the operator. Rejects unless the chain then has all blocks that Bitcoin has. */
 export async function catchUp(options: CatchUpOptions, node: ChainNode, records: RecordStore): Promise<string> {

@@ -49,6 +49,12 @@ export const recordNames = {
   takeover: numbered("takeover"),
   /** Why these sequencers have stopped, in UTF-8. Exists only while a takeover names others. */
   replaced: "replaced",
+  /** Why these sequencers have stopped, in UTF-8. Exists only while Bitcoin contradicts them (`settlement/authority.ts`). */
+  stopped: "stopped",
+  /** The operator's order to replace commitments that the rollup lacks, in JSON. */
+  replaceOrder: "replace-order",
+  /** The namespace and the Lease of the sequencers that commit to Bitcoin, in UTF-8. */
+  location: "location",
   /** The name and the genesis hash of the rollup's chain of Bitcoin, in UTF-8 (`settlement/same-chain.ts`). */
   bitcoinChain: "bitcoin-chain",
   /** The address for deposits on Bitcoin, in UTF-8. The records up to `nextWithdrawal` belong to the bridge. */

@@ -28,18 +28,19 @@ import type { LeaderTask, Term } from "../leader/task.ts";
 import { mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
+import { whyStopped } from "../records/stop.ts";
 import { ruleChangeDue } from "../rules/request.ts";
 import { Throttle, waitingSizes } from "../settlement/backlog.ts";
-import { missedRotation } from "../settlement/status.ts";
 import type { Sequencer } from "./open.ts";
 
 /** Maximum size of a block's transactions. A block is one entry of the log, which is limited to 16 MiB. */
 const MAX_BYTES = 4 << 20;
 /** The share of the block time for executing transactions. Standbys must execute them too before the next block. */
 const BUILD_SHARE = 0.4;
+const HELD_POLL_MS = 100;
 
 export interface BlockOptions {
-  readonly sequencer: Pick<Sequencer, "node" | "addBlock">;
+  readonly sequencer: Pick<Sequencer, "node" | "addBlock"> & Partial<Pick<Sequencer, "gate">>;
   readonly blockMs: number;
   /** Default: this machine's clock. */
   readonly clock?: Pick<ChainClock, "next"> | undefined;
@@ -50,6 +51,7 @@ export interface BlockOptions {
 export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: BlockOptions): LeaderTask {
   const blockTimer = new BlockTimer(sequencer.node.chain);
   const idleLeftMs = (term: Term) => (idleTracker?.idleMs(term.epoch) ?? 0) - blockTimer.sinceMs;
+  const isHeld = (term: Term) => (sequencer.gate?.whyHeld() ?? whyStopped(term.records)) !== undefined;
   return {
     name: "blocks",
     isVital: true,
@@ -57,14 +59,14 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
       const throttle = new Throttle();
       // After a failover, the next block comes when the last leader would have made it.
       for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
-        // Each round does one thing: wait until due, rotate the key, wait while paused or idle, or make a block.
+        // Each round does one thing: wait until due, rotate the key, wait while paused, idle or held, or make a block.
         const now = performance.now();
         if (now < due) await pause(due - now, term.signal);
-        else if (term.records.get(recordNames.nextKey)) await adoptNextKey(term);
+        else if (term.records.get(recordNames.nextKey) && !isHeld(term)) await adoptNextKey(term);
         else if (term.records.get(recordNames.pause)) await term.nextChange(blockMs);
         else if (idleLeftMs(term) > 0 && !hasWork(term.records, sequencer.node))
           await term.nextChange(Math.max(1, idleLeftMs(term)));
-        else if (missedRotation(term.records)) await pause(blockMs, term.signal);
+        else if (isHeld(term)) await pause(Math.min(blockMs, HELD_POLL_MS), term.signal);
         else {
           due = dueAfter(due, now, blockMs);
           const timestamp = await clock?.next();

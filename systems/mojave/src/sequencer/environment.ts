@@ -43,7 +43,7 @@ type CandidacyCheck = (
 
 /** The fixed name of a sequencer that is alone, so that its folder can be moved to another machine. */
 const STANDALONE_ID = "standalone";
-const LEASE = "sequencer-leader";
+export const LEASE = "sequencer-leader";
 /** The label in the manifests. */
 const SELECTOR = "app=mojave-sequencer";
 

@@ -1,9 +1,13 @@
 /** A sequencer's readiness and liveness probes. */
+
 import { statfs } from "node:fs/promises";
 import { INSTALLATION_VARIABLE } from "@coracle/kube";
 import type { HealthCheck } from "@coracle/pod";
 import { targetOf } from "../names.ts";
+import { whyStopped } from "../records/stop.ts";
+import { restoreAdvice } from "../settlement/authority.ts";
 import type { Sequencer } from "./open.ts";
+import { currentSite } from "./site.ts";
 
 /** A standby is not ready if its data is older than this. */
 const READY_LAG_MS = 10_000;
@@ -14,9 +18,19 @@ const EMPTY_DISK =
   `this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run coracle restore ${targetOf({ installation: process.env[INSTALLATION_VARIABLE] })}, ` +
   "or without a backup first mojave-sequencer rebuild. Deleting the Lease instead begins a new rollup";
 
-/** Why a sequencer does not take the Lease. Replaces the log's advice for an empty disk, which loses the rollup. */
-export const withAdvice = (abstention: string): string =>
-  abstention.startsWith("this disk is empty") ? EMPTY_DISK : abstention;
+/** What to do if the log abstains because this disk is empty or old. The log's own advice would lose blocks. */
+export function lostDiskAdvice(abstention: string): string | undefined {
+  if (abstention.startsWith("this disk is empty, and the record")) return EMPTY_DISK;
+  if (!abstention.startsWith("this disk lacks acknowledged entries")) return undefined;
+  return `${abstention.split(". ")[0]}. If no sequencer has them, ${restoreAdvice(currentSite())}`;
+}
+
+/** Why a sequencer does not take the Lease. */
+export const withAdvice = (abstention: string): string => lostDiskAdvice(abstention) ?? abstention;
+
+/** Why this sequencer serves nobody because of Bitcoin. Only the leader reads it. */
+export const whyHeld = ({ log, records, gate }: Pick<Sequencer, "log" | "records" | "gate">): string | undefined =>
+  log.status().role === "primary" ? gate.whyHeld() : whyStopped(records);
 
 /**
  * Ready are the leader and every standby that has all blocks. During a rolling update, the next sequencer is stopped as

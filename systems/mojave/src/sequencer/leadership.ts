@@ -80,7 +80,7 @@ async function runTerm(options: LeadershipOptions, supervisor: Supervisor, term:
   const { epoch, signal } = term;
   while (!signal.aborted) {
     try {
-      return await supervisor.run(await beginTerm(options, term));
+      return await supervisor.run(await beginTerm(options, term), options.sequencer.gate.whyHeld() !== undefined);
     } catch (error) {
       if (signal.aborted) return;
       options.logger.warn("the term has not begun yet", { epoch, reason: messageOf(error) });

@@ -1,4 +1,5 @@
 /** A sequencer's Prometheus metrics. */
+
 import type { LogMetrics } from "@coracle/lease-log";
 import type { HealthServer } from "@coracle/pod";
 import { Counter, Histogram } from "prom-client";
@@ -7,9 +8,10 @@ import { blocksBehind } from "../leader/batches.ts";
 import type { BlockTimer } from "../leader/block-timer.ts";
 import { lastNumber, recordNames } from "../records/names.ts";
 import { lastCommitted } from "../settlement/status.ts";
+import { whyHeld } from "./health.ts";
 import type { Sequencer } from "./open.ts";
 
-interface MetricSources extends Pick<Sequencer, "log" | "node" | "records" | "idleTracker"> {
+interface MetricSources extends Pick<Sequencer, "log" | "node" | "records" | "idleTracker" | "gate"> {
   readonly blockTimer: Pick<BlockTimer, "sinceMs">;
 }
 
@@ -21,6 +23,10 @@ const GAUGES: GaugeTable<MetricSources> = {
   block_age_seconds: ["Time since the newest block arrived", ({ blockTimer }) => blockTimer.sinceMs / 1000],
   pool_transactions: ["Transactions that wait for a block", ({ node }) => node.pool.size.all],
   is_paused: ["1 while an operator has paused the blocks", ({ records }) => (records.get(recordNames.pause) ? 1 : 0)],
+  is_held: [
+    "1 while this sequencer makes nothing, because it has not read Bitcoin or that contradicts it",
+    (sequencer) => (whyHeld(sequencer) ? 1 : 0),
+  ],
   is_throttled: [
     "1 while blocks are small because Bitcoin can't keep up",
     ({ records }) => (records.get(recordNames.throttled) ? 1 : 0),

@@ -19,16 +19,19 @@ import type { BitcoinAddress } from "../bitcoin/rpc.ts";
 import { withTransfers } from "../bridge/methods.ts";
 import { rollupOf } from "../bridge/rollup.ts";
 import { withDeposits } from "../deposits/methods.ts";
+import { answerRelayed } from "../deposits/relay.ts";
 import { DepositService } from "../deposits/service.ts";
 import type { FeedSource, SubmitResult } from "../feed/source.ts";
 import { hashOrThrow } from "../feed/submit.ts";
 import { chainDirIn, openStores, STORE_FOLDERS } from "../integrity/stores.ts";
 import { MAX_BUSY_BLOCKS } from "../leader/batches.ts";
+import { BitcoinGate } from "../leader/gate.ts";
 import { IdleTracker } from "../leader/idle.ts";
 import type { Network } from "../network/network.ts";
 import type { RecordStore } from "../records/records.ts";
 import { suggestedTip } from "../settlement/fees.ts";
 import { SEQUENCER_VERSION } from "./command.ts";
+import { openOnceFollowing } from "./inherit-gate.ts";
 import { submissionMethods } from "./methods.ts";
 import { propose } from "./propose.ts";
 import { Retention } from "./retention.ts";
@@ -69,6 +72,7 @@ export interface Sequencer {
   readonly guard: DataGuard;
   readonly state: SequencerState;
   readonly idleTracker: IdleTracker;
+  readonly gate: BitcoinGate;
   readonly service: NodeService;
   readonly deposits: DepositService;
   readonly feed: FeedSource;
@@ -159,15 +163,18 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       timing: { bootstrapWaitMs: Infinity, ...options.timing },
     });
     openedLog = log;
-    const submission = new Submission({ ...options, node, log, records });
+    const gate = new BitcoinGate(records, options.bitcoin !== undefined);
+    openOnceFollowing(gate, log, chain);
+    const submission = new Submission({ ...options, node, log, records, gate });
     const deposits = new DepositService({
-      ...{ records, bitcoin: options.bitcoin },
+      ...{ records, gate, bitcoin: options.bitcoin },
       record: (changes) => propose(log, { kind: "records", changes }),
     });
     const leaderUrl = () => {
       const { primary = id } = log.status();
       return primary === id ? undefined : options.rpcUrlOf?.(primary);
     };
+    const methods = withDeposits(submissionMethods(submission), deposits, leaderUrl);
     return {
       id,
       node,
@@ -176,8 +183,9 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       guard,
       state,
       idleTracker: new IdleTracker(chain, records),
+      gate,
       deposits,
-      service: serviceOf(node, submission, records, withDeposits(submissionMethods(submission), deposits, leaderUrl)),
+      service: serviceOf(node, submission, records, methods),
       feed: {
         chain,
         node,
@@ -185,6 +193,7 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
         records,
         epoch: () => log.status().epoch,
         minimumTip: () => suggestedTip(records),
+        deposits: answerRelayed(methods, records, chain.reader.chainId),
         submit: (raw) => submission.submit(raw),
         subscribe: (listener) => chain.subscribe(listener),
       },

@@ -2,6 +2,7 @@
  * Submits users' transactions to the replicated log. The leader checks them, adds them to its pool and proposes them. A
  * standby forwards them to the leader. Both retry while there is no leader.
  */
+
 import { pause } from "@coracle/base/async";
 import {
   type Address,
@@ -21,6 +22,7 @@ import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { SubmitResult } from "../feed/source.ts";
 import { addAccepted } from "../feed/submit.ts";
+import type { BitcoinGate } from "../leader/gate.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requiredTip, requireTip } from "../settlement/fees.ts";
@@ -33,6 +35,7 @@ type Senders = readonly (Address | undefined)[];
 export interface SubmissionOptions {
   readonly node: ChainNode;
   readonly records: Records;
+  readonly gate?: Pick<BitcoinGate, "refusal">;
   /** Replaces the cap on a transaction's gas with which the rollup began. 0 means none. */
   readonly maxTransactionGas?: number | undefined;
   readonly log: Pick<ReplicatedLog, "propose" | "status" | "refusal">;
@@ -111,10 +114,13 @@ export class Submission {
     }
   }
 
-  /** Accepts transactions if this sequencer leads. Rejects with `not-leader` otherwise. */
+  /** Accepts transactions if this sequencer leads. Rejects with `not-leader` otherwise, and `unreachable` while it is held. */
   async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
+    // A restore would drop what is accepted now. Senders are retried as if nobody led.
+    const refusal = this.#options.gate?.refusal();
+    if (refusal) throw new MojaveError("unreachable", refusal);
     const admit = this.#admissionCheck();
     const added: Transaction[] = [];
     let results: readonly SubmitResult[];

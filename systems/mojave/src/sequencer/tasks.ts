@@ -2,13 +2,14 @@
 
 import { type Logger, podIdentity } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
-import { connectBitcoin, newestBlockTime } from "../bitcoin/client.ts";
+import { connectBitcoin, findLag, newestBlockTime } from "../bitcoin/client.ts";
 import { connectSigner } from "../custody/client.ts";
 import { checkCustody } from "../custody/setting.ts";
 import { createSignerCheck } from "../custody/signer-check.ts";
 import { createCustodyBridge } from "../custody/task.ts";
 import { isUpgrading } from "../deposits/service.ts";
 import { MojaveError } from "../errors.ts";
+import { awaitsBridge } from "../forced/takeovers.ts";
 import { createForcedTask } from "../forced/task.ts";
 import { chainDirIn } from "../integrity/stores.ts";
 import { batchLimits, createBatchProducer } from "../leader/batches.ts";
@@ -27,6 +28,7 @@ import { POLICY_VERSION } from "./command.ts";
 import { TIME_TIMEOUT_MS } from "./methods.ts";
 import type { Sequencer } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
+import { currentSite } from "./site.ts";
 import { createUpgradeTask } from "./version-floor.ts";
 
 /** As long as a restart takes. */
@@ -103,11 +105,12 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
     return [];
   }
   const bitcoin = connectBitcoin(address);
+  const { gate } = sequencer;
   const { "bitcoin.confirmations": confirmations, "bitcoin.maxFeeRate": maxFeeRate } = settings;
   return [
     createTestCoins(address),
-    createCommitter({ bitcoin, confirmations, maxFeeRate }),
-    createForcedTask(bitcoin),
+    createCommitter({ bitcoin, confirmations, maxFeeRate, gate, findLag: () => findLag(address), site: currentSite() }),
+    createForcedTask(bitcoin, undefined, gate),
     createSignerCheck(settings["signer.urls"] ?? []),
     createCustodyBridge({
       ...custodyOf(settings),
@@ -117,6 +120,8 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
       hasGenesisCoins: hasGenesisCoins(network),
       hasOlderStandby: () => sequencer.log.commandsVersion() < POLICY_VERSION,
       isUpgrading: () => isUpgrading(sequencer.records),
+      isHeld: () => gate.whyHeld() !== undefined,
+      isAwaited: () => awaitsBridge(sequencer.records),
       allowsUnbacked: settings["bridge.allowUnbacked"],
       allowsSingleKey: settings["bridge.allowSingleKey"],
       startHeight: settings["bridge.startHeight"],

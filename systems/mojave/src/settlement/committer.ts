@@ -5,15 +5,18 @@
  * the same output, so two versions for the same position can't both be confirmed. It is therefore always safe to sign
  * again. That is how the committer handles low fees, reorganisations, and leaders that died in the middle.
  */
+
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import type { BitcoinGate } from "../leader/gate.ts";
 import { generationOf } from "../leader/key-history.ts";
 import { keyAt, sealingOf } from "../leader/rotation.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { recordNames, textIn } from "../records/names.ts";
+import type { Site } from "./authority.ts";
 import { onSameChain } from "./same-chain.ts";
 import type { Wallet } from "./sign.ts";
 import { CommitmentSubmitter } from "./submitter.ts";
@@ -26,11 +29,18 @@ export interface CommitterOptions {
   readonly maxFeeRate?: number;
   /** How often to check Bitcoin. Default: 5 s. */
   readonly pollMs?: number;
+  /** Is told once Bitcoin has been read. */
+  readonly gate?: BitcoinGate | undefined;
+  /** Says why the node may lack the newest blocks. Asked only while the gate is closed. */
+  readonly findLag?: (() => Promise<string | undefined>) | undefined;
+  readonly site?: Site | undefined;
 }
 
 export const DEFAULT_CONFIRMATIONS = 6;
 export const DEFAULT_MAX_FEE_RATE = 200;
 const DEFAULT_POLL_MS = 5000;
+/** While blocks wait for the first reading. */
+const GATE_POLL_MS = 1000;
 
 /** The committer's wallet on a chain of Bitcoin. It is derived from the sequencers' key. */
 export function committerWallet(sequencersKey: Uint8Array, chain: string): Wallet {
@@ -51,7 +61,8 @@ export function walletOf(term: Pick<Term, "key" | "records">, chain: string): Wa
 
 export function createCommitter(options: CommitterOptions): LeaderTask {
   const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE } = options;
-  const { pollMs = DEFAULT_POLL_MS } = options;
+  const { pollMs = DEFAULT_POLL_MS, gate, findLag, site } = options;
+  const submitterOptions = { confirmations, maxFeeRate, site, onAgreed: () => gate?.hasRead("commitments") };
   return {
     name: "committer",
     isVital: false,
@@ -61,17 +72,20 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
       const round = async (): Promise<string | undefined> => {
         const replaced = textIn(term.records, recordNames.replaced);
         if (replaced) return replaced;
+        const lag = gate && !gate.isOpen && (await findLag?.());
+        if (lag) return `The Bitcoin node may be behind: ${lag}. Let it catch up, or set BITCOIN_URL to another.`;
         if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
-          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), { confirmations, maxFeeRate });
+          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), submitterOptions);
         }
         return submitter.round();
       };
       try {
         while (!term.signal.aborted) {
           const problem = await round().catch(bitcoinErrorText);
+          if (problem) gate?.cannotRead("commitments", problem);
           if (!term.signal.aborted) await recordProblem(problem, term);
-          await pause(term, pollMs);
+          await pause(term, gate && !gate.isOpen ? Math.min(pollMs, GATE_POLL_MS) : pollMs);
         }
       } catch (error) {
         if (!term.signal.aborted) throw error;

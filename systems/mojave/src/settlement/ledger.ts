@@ -19,7 +19,7 @@ import { type BlockLocator, type ChainUpdate, decodeLocator, encodeLocator } fro
 import { MIN_COIN } from "../fees/funding.ts";
 import { isSameSuccessor, type KeyHistory } from "../leader/key-history.ts";
 import { commitmentIn } from "./commitment.ts";
-import { advance, type CommitmentProgress, NO_PROGRESS, progressOf } from "./progress.ts";
+import { advance, type CommitmentProgress, NO_PROGRESS, progressOf, withReveal } from "./progress.ts";
 import { leafIn } from "./sign.ts";
 import { takeoverIn } from "./takeover.ts";
 
@@ -45,6 +45,8 @@ export interface MinedTransaction extends CommitmentProgress {
   readonly fees: bigint;
   /** The number of the last takeover so far, if there is one. */
   readonly takeovers?: number;
+  /** The batch of the last complete commitment so far, if the records lack it. It is not stored. */
+  readonly unknownBatch?: Batch;
 }
 
 export interface CommitterLedger {
@@ -78,7 +80,7 @@ export interface LedgerContext {
   readonly wallets: readonly (Bytes | undefined)[];
   /** The commitment chain goes on from each takeover that it names. */
   readonly keyHistory?: KeyHistory | undefined;
-  /** False for a batch that the rollup has lost by restoring an old backup. Its number is then committed again. */
+  /** False for a batch that the rollup lacks, as on an old disk. */
   readonly hasBatch: (batch: Batch) => boolean;
 }
 
@@ -180,6 +182,8 @@ function nextMined(
   const inputSum = spent.reduce((sum, { value }) => sum + value, last?.value ?? 0n);
   const outputSum = outputs.reduce((sum, { value }) => sum + value, 0n);
   const [before, commitment] = [last ?? NO_PROGRESS, commitmentIn(input.witness)];
+  const isComplete = commitment && withReveal(before.upload, commitment).isComplete;
+  const unknownBatch = isComplete ? !hasBatch(commitment.batch) && commitment.batch : last?.unknownBatch;
   return {
     ...(commitment ? advance(before, commitment, hasBatch) : progressOf(before)),
     txid: id,
@@ -190,6 +194,7 @@ function nextMined(
     leaf: leafIn(outputs),
     fees: (last?.fees ?? 0n) + inputSum - outputSum,
     ...(last?.takeovers && { takeovers: last.takeovers }),
+    ...(unknownBatch && { unknownBatch }),
   };
 }
 

@@ -60,8 +60,8 @@ export function withReveal(before: PartialCommitment | undefined, { batch, span 
 }
 
 /**
- * The progress after a reveal. A commitment to a batch that this rollup lacks (`hasBatch`), as after a restore, sets
- * `batch` back to before its span, so that those batches are committed again.
+ * The progress after a reveal. A commitment to a batch that this rollup lacks (`hasBatch`) sets `batch` back to before
+ * its span. Whether those batches may be committed again is for `authority.ts` to decide.
  */
 export function advance(
   before: CommitmentProgress,

@@ -5,8 +5,7 @@
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { generationOf } from "../leader/key-history.ts";
-import { keyHistoryIn, newestKey } from "../leader/rotation.ts";
+import { newestKey } from "../leader/rotation.ts";
 import { lastNumber, recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { decodePair } from "./commit-reveal.ts";
@@ -126,13 +125,4 @@ export async function knowsLastCommitment(records: Records, bitcoin: Pick<Bitcoi
   for (let attempt = 0; attempt < ATTEMPTS; attempt++)
     for (const txid of newestTransactions(records)) if (!(await bitcoin.isSpent({ txid, index: 0 }))) return true;
   return false;
-}
-
-/** Detects a takeover, or a rotation that a restore has lost. The key that it replaced must sign nothing. */
-export function missedRotation(records: Records): string | undefined {
-  const replaced = textIn(records, recordNames.replaced);
-  if (replaced) return replaced;
-  const onBitcoin = recordedLedger(records)?.minedTransactions.at(-1)?.generation ?? 0;
-  if (onBitcoin <= generationOf(keyHistoryIn(records))) return undefined;
-  return "Bitcoin has a rotation that this rollup lacks, so the old key signs no block. Put the new key into the Secret sequencer-secrets, and restore the backup again.";
 }

@@ -2,10 +2,11 @@
  * The driver of the committer, the leader's task that publishes batches on Bitcoin. It follows Bitcoin, records the
  * commit and reveal pairs that `plan.ts` and `decide.ts` choose, and broadcasts them. Lives for one term and one key.
  */
+
 import type { Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
-import type { Bitcoin } from "../bitcoin/client.ts";
-import { refusalKind } from "../bitcoin/errors.ts";
+import { type Bitcoin, type BitcoinTip, TEST_CHAINS } from "../bitcoin/client.ts";
+import { BitcoinError, refusalKind } from "../bitcoin/errors.ts";
 import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { packageOf, rateOf } from "../fees/rate.ts";
 import {
@@ -21,11 +22,28 @@ import {
 import { generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
-import { numberOf, recordNames } from "../records/names.ts";
+import { numberOf, recordNames, textIn } from "../records/names.ts";
+import {
+  bindOrder,
+  decideStop,
+  type ForeignCommitment,
+  foreignTo,
+  locationOf,
+  mayReplace,
+  type Site,
+} from "./authority.ts";
 import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
 import { type Decision, decide, endsWithCommit, type Refusal, type SignDecision } from "./decide.ts";
-import { type CommitterLedger, decodeLedger, encodeLedger, follow, heightOf, type LedgerContext } from "./ledger.ts";
+import {
+  type CommitterLedger,
+  decodeLedger,
+  encodeLedger,
+  follow,
+  heightOf,
+  type LedgerContext,
+  type MinedTransaction,
+} from "./ledger.ts";
 import {
   type ChainEnd,
   type Inscription,
@@ -39,6 +57,7 @@ import { CommitmentPlanner } from "./plan.ts";
 import { NO_PROGRESS } from "./progress.ts";
 import { lentCoins } from "./reserve.ts";
 import { findWallet, type Wallet } from "./sign.ts";
+import { foreignInMempool } from "./unconfirmed.ts";
 
 export interface SubmitterOptions {
   readonly confirmations: number;
@@ -47,6 +66,10 @@ export interface SubmitterOptions {
   readonly fromHeight?: number;
   /** Maximum size of the data in one reveal. Default: 96,000. */
   readonly maxPartBytes?: number | undefined;
+  /** Undefined outside Kubernetes. */
+  readonly site?: Site | undefined;
+  /** Called whenever Bitcoin has been read to its tip, and does not contradict the rollup. */
+  readonly onAgreed?: (() => void) | undefined;
 }
 
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
@@ -54,12 +77,10 @@ const FUNDING_LOST_AFTER_BLOCKS = 100;
 export const FIRST_SCAN_BLOCKS = 1000;
 /** More decisions than a round ever needs: 12 pairs, each signed again a few times. */
 const MAX_DECISIONS = 64;
+/** How often a round reads again, because a block came while it looked at the mempool. */
+const MAX_READINGS = 8;
 /** Recorded reveals of spans duplicate block data, so they are deleted at this depth. They can be signed again. */
 const SPAN_REVEAL_KEPT_BLOCKS = 100;
-
-const FORMER_ROLLUP =
-  "Bitcoin has the blocks of an earlier rollup with this key, which a commitment of this one would replace. " +
-  "To go on with that rollup, see mojave-sequencer rebuild --help. To begin another, use a new key.";
 
 const OTHER_KEY =
   "The committer's coins are with a key that this rollup lacks. If the key was rotated after the backup that was " +
@@ -73,6 +94,7 @@ export class CommitmentSubmitter {
   readonly #planner: CommitmentPlanner;
   readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
+  #lastRecorded: CommitterLedger | undefined;
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
@@ -102,9 +124,12 @@ export class CommitmentSubmitter {
 
   /** Does everything that is possible now. Resolves with the problem that prevents more, if there is one. */
   async round(): Promise<string | undefined> {
-    const ledger = await this.#follow();
-    if (this.#isFormerRollup(ledger)) return FORMER_ROLLUP;
+    const { ledger, unconfirmed, tip } = await this.#read();
+    if (tip.height < heightOf(ledger)) return this.#nodeIsBehind(ledger, tip);
+    const stop = await this.#judge(ledger, unconfirmed);
+    if (!stop) this.#options.onAgreed?.();
     if (!findWallet(this.#wallet, ledger.minedTransactions.at(-1)?.generation)) return OTHER_KEY;
+    if (stop) return stop;
     for (let count = 0; count < MAX_DECISIONS; count++) {
       const pending = pendingChainOf(ledger, this.#recordedAfter, this.#wallet);
       const refused = await this.#send(pending);
@@ -112,6 +137,9 @@ export class CommitmentSubmitter {
       if (refused) this.#acceptedTxids.clear();
       // If a new block has come, it may contain what was just sent. Look again first.
       if (refused && (await this.#bitcoin.tip()).hash !== ledger.locator[0].hash) return undefined;
+      // Another copy of the rollup may have been faster. It must not be outbid.
+      if (refused && (await this.#unconfirmed(ledger)).some((each) => !mayReplace(this.#term.records, each)))
+        return undefined;
       const wait = await this.#wait(ledger, pending);
       const isStuck = wait !== undefined && isBumpDue(wait, heightOf(ledger));
       const decision = await this.#decide(ledger, pending, refused, isStuck);
@@ -140,7 +168,67 @@ export class CommitmentSubmitter {
     return `${overdueText(`Batch ${entries[0]?.inscription.commitment.batch.number}`, rate, this.#options.maxFeeRate)}.`;
   }
 
-  /** The first ledger is recorded only once it has reached Bitcoin's tip, and has shown no earlier rollup. */
+  #nodeIsBehind({ locator }: CommitterLedger, tip: BitcoinTip): string {
+    // A chain for tests that has begun anew looks behind until it reaches a known height, which may take days.
+    const hasKnownBlock = locator.some(({ height }) => height > 0 && height <= tip.height);
+    if (TEST_CHAINS.includes(tip.chain) && !hasKnownBlock) this.#options.onAgreed?.();
+    return `The Bitcoin node ends at block ${tip.height}, and this rollup has seen ${locator[0].height}. Let it catch up, or set BITCOIN_URL to another.`;
+  }
+
+  /** Reads the blocks, and the mempool as it was at the last of them. */
+  async #read() {
+    for (let attempt = 0; attempt < MAX_READINGS; attempt++) {
+      const ledger = await this.#follow();
+      const unconfirmed = await this.#unconfirmed(ledger);
+      const tip = await this.#bitcoin.tip();
+      if (tip.hash === ledger.locator[0].hash || tip.height < heightOf(ledger)) return { ledger, unconfirmed, tip };
+    }
+    throw new BitcoinError("syncing", "The Bitcoin node gets new blocks faster than they are read.");
+  }
+
+  #unconfirmed(ledger: CommitterLedger): Promise<readonly ForeignCommitment[]> {
+    const { records, chain } = this.#term;
+    const last = ledger.minedTransactions.at(-1);
+    const hasWallet = findWallet(this.#wallet, last?.generation) !== undefined;
+    if (!hasWallet) return Promise.resolve([]);
+    const ownEnd = pendingChainOf(ledger, this.#recordedAfter, this.#wallet).end;
+    const hasSigned = Object.values(namesAfter(last)).some((name) => records.get(name));
+    return foreignInMempool({ bitcoin: this.#bitcoin, records, chain: chain.reader, ledger, ownEnd, hasSigned });
+  }
+
+  readonly #foreignAt = (mined: MinedTransaction | undefined): readonly ForeignCommitment[] =>
+    [foreignTo(this.#term.chain.reader, mined?.unknownBatch, true) ?? []].flat();
+
+  #lacksRotation({ minedTransactions }: CommitterLedger): boolean {
+    return (minedTransactions.at(-1)?.generation ?? 0) > generationOf(keyHistoryIn(this.#term.records));
+  }
+
+  /** Records whether the sequencers must stop, and resolves with the reason if so. */
+  async #judge(ledger: CommitterLedger, unconfirmed: readonly ForeignCommitment[]): Promise<string | undefined> {
+    const [{ records, record, chain, logger }, { site }] = [this.#term, this.#options];
+    // The order also names the earlier ones, since a reorg may make any of them the last.
+    const bound = bindOrder(
+      records,
+      [...ledger.minedTransactions.flatMap(this.#foreignAt), ...unconfirmed],
+      Date.now(),
+    );
+    if (bound.length > 0) await record(bound);
+    if (bound[0]?.[1]) logger.warn("commitments on Bitcoin will be replaced, as an operator has ordered");
+    const foreign = [...this.#foreignAt(ledger.minedTransactions.at(-1)), ...unconfirmed];
+    const lacksRotation = this.#lacksRotation(ledger);
+    const stop = decideStop({ records, height: chain.head.number, foreign, lacksRotation, site });
+    if (!stop && ledger !== this.#lastRecorded) await this.#recordLedger(ledger);
+    if (!stop && site && !records.get(recordNames.location))
+      await record([[recordNames.location, Buffer.from(locationOf(site))]]);
+    if (stop !== textIn(records, recordNames.stopped))
+      await record([[recordNames.stopped, stop ? Buffer.from(stop) : undefined]]);
+    return stop;
+  }
+
+  /**
+   * The recorded ledger never passes a commitment that stops the sequencers. So each leader finds that again, and a
+   * restore of these records can adopt it. The first ledger is recorded only once it has reached Bitcoin's tip.
+   */
   async #follow(): Promise<CommitterLedger> {
     const isFirst = !this.#term.records.get(recordNames.settlement);
     let ledger = this.#ledger ?? (await this.#recordedLedger());
@@ -153,30 +241,25 @@ export class CommitmentSubmitter {
       // Send everything again after each block, because the node may have restarted without its mempool.
       this.#acceptedTxids.clear();
       ledger = follow(ledger, step, this.#ledgerContext);
-      if (isFirst) this.#ledger = ledger;
-      else await this.#recordLedger(ledger);
+      const isAgreed = this.#foreignAt(ledger.minedTransactions.at(-1)).length === 0 && !this.#lacksRotation(ledger);
+      if (!isFirst && isAgreed) await this.#recordLedger(ledger);
+      this.#ledger = ledger;
     }
-    if (isFirst && !this.#isFormerRollup(ledger)) await this.#recordLedger(ledger);
     this.#ledger = ledger;
     return ledger;
-  }
-
-  /** Whether Bitcoin has an earlier rollup with this key, as after the sequencers have lost all their disks. */
-  #isFormerRollup({ minedTransactions }: CommitterLedger): boolean {
-    const last = minedTransactions.at(-1);
-    return last?.hasData === true && last.batch === 0n && !this.#term.records.get(recordNames.settlement);
   }
 
   async #recordedLedger(): Promise<CommitterLedger> {
     const { confirmations } = this.#options;
     const recorded = this.#term.records.get(recordNames.settlement);
-    if (recorded) return { ...decodeLedger(recorded), confirmations };
+    this.#lastRecorded = recorded && { ...decodeLedger(recorded), confirmations };
+    if (this.#lastRecorded) return this.#lastRecorded;
     const { chain, height } = await this.#bitcoin.tip();
     const from = this.#options.fromHeight ?? height - FIRST_SCAN_BLOCKS;
     return { chain, confirmations, locator: await startLocator(this.#bitcoin, from), coins: [], minedTransactions: [] };
   }
 
-  #recordLedger(ledger: CommitterLedger): Promise<void> {
+  async #recordLedger(ledger: CommitterLedger): Promise<void> {
     const { records, record } = this.#term;
     const lastOldReveal =
       ledger.minedTransactions.findLast(({ height }) => heightOf(ledger) - height >= SPAN_REVEAL_KEPT_BLOCKS)
@@ -186,7 +269,8 @@ export class CommitmentSubmitter {
       if (numberOf(name) > lastOldReveal) break;
       old.push(name);
     }
-    return record([[recordNames.settlement, encodeLedger(ledger)], ...old.map((name) => [name, undefined] as const)]);
+    await record([[recordNames.settlement, encodeLedger(ledger)], ...old.map((name) => [name, undefined] as const)]);
+    this.#lastRecorded = ledger;
   }
 
   /** Sends the transactions in order until one is refused. Those that Bitcoin already has may be sent again. */

@@ -1,11 +1,13 @@
 import { audit } from "@coracle/bridge";
-import { toHex } from "@coracle/evm";
+import { encodeRlp, toHex } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { spentFindings, withUnswept } from "../../src/audit/outside.ts";
 import { UnsweptScan } from "../../src/audit/unswept.ts";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { accountScript } from "../../src/bridge/deposits.ts";
 import { acceptRefund } from "../../src/deposits/requests.ts";
+import { withTakeover } from "../../src/leader/key-history.ts";
+import { recordNames } from "../../src/records/names.ts";
 import { scriptOf, spend } from "../fees/sim/stand-ins.ts";
 import { memoryRecords } from "../support/records.ts";
 
@@ -43,6 +45,22 @@ it("a refund without an order fails the audit, until the operator accepts that r
   expect(differences()).toMatchObject([{ id: ID, problem: expect.stringContaining("may be stolen") }]);
   records.write([acceptRefund(ID, toHex(THIEF))]);
   expect(differences()).toEqual([]);
+});
+
+it("a refund from before the takeover is a note, and a later one without an order fails the audit", () => {
+  const [records, id] = [memoryRecords(), new Uint8Array(32).fill(1)];
+  records.write([
+    [recordNames.keyHistory, withTakeover(undefined, { first: ACCOUNT, account: ACCOUNT, id, number: 1 }, 5n).encoded],
+    [recordNames.takeover(100n), encodeRlp([[ACCOUNT, VAULT, 1, ACCOUNT, id]])],
+  ]);
+  const refundAt = (height: number) =>
+    spentFindings(
+      { taken: [], deposits: [], refunds: [{ id: ID, script: toHex(OWN), height }] } as never,
+      records,
+      "regtest",
+    );
+  expect(refundAt(99)).toEqual({ differences: [], unchecked: [expect.stringContaining("before the takeover")] });
+  expect(refundAt(101).differences).toHaveLength(1);
 });
 
 it("a small payment to an address that was not watched yet is shown, and only a large one fails the audit", () => {

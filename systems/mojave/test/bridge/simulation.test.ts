@@ -112,7 +112,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "numbers: tag ? rangeOf(0n, 99n) : tag\n",
       85,
     ],
-    ["hides a shortfall", "bridge/health", "owed > held ?", "false ?"],
+    ["hides a shortfall", "bridge/shortfall", "owed > held ?", "false ?"],
   ])("that %s", { timeout: 600_000 }, async (_, file, from, to, first = 1) => {
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ run: typeof run }>(world, [{ file: `src/${file}.ts`, from, to }]);

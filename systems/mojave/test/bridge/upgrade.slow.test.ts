@@ -5,7 +5,9 @@ import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { decodeLocator, encodeLocator } from "../../src/bitcoin/follow.ts";
 import { coinsIn } from "../../src/bridge/coins.ts";
 import { legacyCursorChange } from "../../src/bridge/cursors.ts";
+import { accountScript } from "../../src/bridge/deposits.ts";
 import { encodePayout, payoutIn, scannedHeight } from "../../src/bridge/payout.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { CONFIRMATIONS, it, someone, wei } from "./fixture.js";
 import { encode } from "./sim/bitcoin.ts";
@@ -65,6 +67,15 @@ const asAdvance = (_, id) => [
 ];
 const asForgotten = (payout) => [...asPayout(payout), ...payout.spends.map((coin) => [`coin/${coin}`, undefined])];
 
+/** Nothing is paid until the shortfall is covered. */
+async function cover(fixture, satoshis: bigint): Promise<void> {
+  await fixture.nextRound();
+  expect(fixture.bitcoin.waiting).toEqual([]);
+  const named = { satoshis: 0n, script: accountScript(WITHDRAWALS_ADDRESS) };
+  fixture.bitcoin.pay([{ satoshis, script: fixture.script }, named]);
+  await fixture.mine();
+}
+
 describe("after an upgrade, a withdrawal that the previous release recorded as paid", () => {
   it.for([
     ["its payout", asPayout],
@@ -96,6 +107,7 @@ describe("after an upgrade, a withdrawal that the previous release recorded as p
     await undoFrom(fixture, isDepositLost ? height : height + 1, [deposit, payout]);
     await upgrade(fixture);
     expect(fixture.status).toMatchObject({ withdrawalsWaiting: 1, shortfall: isDepositLost ? wei(900_000n) : "0" });
+    if (isDepositLost) await cover(fixture, 900_000n);
     await fixture.payAll();
     await upgrade(fixture);
     expect([fixture.paidRounded, fixture.bitcoin.waiting]).toEqual([[20], []]);
@@ -248,6 +260,7 @@ describe("after a sequencer of the previous release has been the leader during a
     fixture.bitcoin.mine(CONFIRMATIONS);
     await fixture.succeed();
     fixture.withdraw(100_000n);
+    await cover(fixture, 200_000n);
     await fixture.payAll();
     expect(fixture.paidRounded).toEqual([20, 10]);
   });

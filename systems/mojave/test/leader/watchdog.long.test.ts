@@ -65,6 +65,7 @@ async function twoSequencers({ isIdle = false, lagEntries = 0 } = {}) {
       propose: async () => ({}),
       switchover: () => hung,
     },
+    gate: { whyHeld: () => undefined },
     addBlock: async (candidate: Candidate) => {
       if (hangs.blocks) return hung;
       await new Promise((resolve) => setTimeout(resolve, COMMIT_MS));

@@ -1,4 +1,5 @@
 /** Readers of Bitcoin, while it changes or has commitments that are wrong. */
+
 import { randomBytes } from "node:crypto";
 import { silentLogger as logger } from "@coracle/pod";
 import { RawTx } from "@scure/btc-signer";
@@ -9,6 +10,7 @@ import { activationPieces } from "../../src/records/activation.ts";
 import { encodeMint, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { policyIn } from "../../src/records/policy.ts";
+import { orderReplacement } from "../../src/settlement/authority.ts";
 import { finalityOf, markFinality } from "../../src/settlement/finality.ts";
 import { readCommitments } from "../../src/settlement/reader.ts";
 import { settlementStatus } from "../../src/settlement/status.ts";
@@ -85,6 +87,7 @@ describe("a node that syncs from Bitcoin marks no block as safe or finalized", (
     await commit(rollup, bitcoin);
     const status = await follow(bitcoin);
     await expect.poll(status, SOON).toEqual(at(4n, 4n));
+    restored.records.write([orderReplacement(Date.now())]);
     await commit(restored, bitcoin, { count: 2, seconds: 7 });
     await expect.poll(status, SOON).toEqual(at(4n, 2n, "Empty this node's folder"));
   });

@@ -1,4 +1,5 @@
 /** The committer with a real Bitcoin node. It is killed at the worst moments. */
+
 import { execFile } from "node:child_process";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
@@ -8,6 +9,7 @@ import { ownProgram } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { rollupNode } from "../../src/cli/verify-l1.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { orderReplacement } from "../../src/settlement/authority.ts";
 import { decodePair } from "../../src/settlement/commit-reveal.ts";
 import { committerWallet, createCommitter } from "../../src/settlement/committer.ts";
 import { decodeLedger, heightOf } from "../../src/settlement/ledger.ts";
@@ -203,7 +205,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     await expect(verifyCommitments(sources).finally(served.stop)).rejects.toThrow("has pruned block 70");
   });
 
-  it("commits again to batches that differ after an old backup was restored, and verify-l1 reports it", async () => {
+  it("commits again to batches that differ after an old backup was restored by force, and verify-l1 reports it", async () => {
     term = term.next();
     const backup = [...term.records.list("")];
     await term.record([...proven(8n), ...proven(9n)]);
@@ -214,7 +216,7 @@ describe("the committer", { timeout: 120_000 }, () => {
     term = testTerm(chain, { key: term.key });
     await term.record(backup);
     const rewritten = new Uint8Array(32).fill(7);
-    await term.record(proven(8n, { hash: rewritten }));
+    await term.record([...proven(8n, { hash: rewritten }), orderReplacement(Date.now())]);
     await lead(term, async () => (await waiting()).length === 2);
     await node.mine();
     expect(await numbersOnBitcoin(term)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 8]);

@@ -65,6 +65,14 @@ export class RollupModel implements RollupView {
     this.#history = [...this.#history, { height, balance, withdrawals, mints }];
   }
 
+  /** Another disk with the same content. */
+  copy(): RollupModel {
+    const [other, { height, settled, balance, withdrawals, mints }] = [new RollupModel(), this];
+    other.#history = this.#history;
+    other.records.replace([...this.records.copy()]);
+    return Object.assign(other, { height, settled, balance, withdrawals, mints });
+  }
+
   /** Returns the function that restores the backup. */
   backUp(): () => void {
     const { height, settled, balance, withdrawals, mints } = this;

@@ -1,4 +1,5 @@
 /** The product's bridge between the models of Bitcoin and of the rollup. */
+
 import { type Direction, hasEnded } from "@coracle/bridge";
 import { type BridgeFault, type BridgeWorld, simulate } from "@coracle/bridge/simulation";
 import { fromHex } from "@coracle/evm";
@@ -9,13 +10,16 @@ import type { Bitcoin } from "../../../src/bitcoin/client.ts";
 import { BitcoinError } from "../../../src/bitcoin/errors.ts";
 import { type BlockLocator, decodeLocator, encodeLocator } from "../../../src/bitcoin/follow.ts";
 import { Bridge } from "../../../src/bridge/bridge.ts";
-import { decodeJson, encodeJson } from "../../../src/bridge/draft.ts";
+import { accountScript } from "../../../src/bridge/deposits.ts";
+import { decodeJson, encodeJson, totalsIn } from "../../../src/bridge/draft.ts";
 import { bridgeHealth } from "../../../src/bridge/health.ts";
 import type { PlannedTransaction } from "../../../src/bridge/plan.ts";
+import { hasShortfall, knownShortfall } from "../../../src/bridge/shortfall.ts";
 import { findTransfers } from "../../../src/bridge/transfers.ts";
 import { activeScript } from "../../../src/bridge/vaults.ts";
 import { fieldsOf, type Wallet } from "../../../src/bridge/wallet.ts";
-import type { Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { WEI_PER_SATOSHI } from "../../../src/records/mints.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import type { RecordChange } from "../../../src/records/records.ts";
 import { onSameChain } from "../../../src/settlement/same-chain.ts";
@@ -29,6 +33,7 @@ const CONFIRMATIONS = 3;
 const MAX_FEE_RATE = 90;
 /** More than the smallest withdrawal can pay. */
 const HIGH_FEE_RATE = 70;
+const COVER_AFTER_STEPS = 10;
 const OWN = fromHex(`0x5120${"bb".repeat(32)}`);
 const NAMED = { amount: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), ACCOUNT]) };
 /** In the model, an address is its script in hex. */
@@ -57,6 +62,7 @@ class World implements BridgeWorld {
   #floor = 0;
   #truth: ReturnType<typeof truthOf> | undefined;
   #custody: CustodyModel | undefined;
+  #shortSteps = 0;
 
   constructor(random: Random) {
     this.#random = random;
@@ -220,6 +226,7 @@ class World implements BridgeWorld {
     this.#rollup.mine();
     if (random.chance(0.1)) this.#restore = this.#rollup.backUp();
     this.#custody?.operate(random, this.health());
+    if (!this.#custody?.signers.vaults) this.#cover();
     this.#noteConfirmed();
     this.#truth = undefined;
   }
@@ -243,6 +250,18 @@ class World implements BridgeWorld {
     const [network, rollup, purposes, confirmed] = [this.#network, this.#rollup, this.#purposes, this.#confirmed];
     this.#truth ??= truthOf({ network, rollup, own: OWN, purposes, confirmed });
     return this.#truth;
+  }
+
+  /** Payouts wait for the operator, who covers a shortfall once it has lasted, and only while somebody waits. */
+  #cover(): void {
+    const { records } = this.#rollup;
+    this.#shortSteps = hasShortfall(records) && totalsIn(records).due > 0n ? this.#shortSteps + 1 : 0;
+    if (this.#shortSteps % COVER_AFTER_STEPS !== COVER_AFTER_STEPS - 1) return;
+    const amount = (knownShortfall(records) as bigint) / WEI_PER_SATOSHI + 1_000n;
+    this.#network.pay([
+      { amount, script: activeScript(records, OWN) },
+      { amount: 0n, script: accountScript(WITHDRAWALS_ADDRESS) },
+    ]);
   }
 
   #turnOn(fault: "away" | "slow" | "crashing" | "unsettled"): () => void {

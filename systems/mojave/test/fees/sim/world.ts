@@ -39,7 +39,7 @@ const WALLET = {
   script: scriptOf(COMMITTER),
   taproot: taprootFor(COMMITTER),
 };
-const CHAIN = { genesisHash: KEY, reader: { chainId: 1n, hashAt: () => undefined } };
+const CHAIN = { genesisHash: KEY, head: { number: 0n }, reader: { chainId: 1n, hashAt: () => undefined } };
 /** By then, whatever still waits must have been reported. */
 const REPORTED_AFTER_BLOCKS = 14;
 

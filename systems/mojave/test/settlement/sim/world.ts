@@ -3,6 +3,7 @@
  * disks get lost. Bitcoin reorganises, raises its fees, forgets transactions, and mines only some of them. In some
  * runs the key is rotated.
  */
+
 import { areEqual } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { lastBatch } from "../../../src/batch/batch.ts";
@@ -12,6 +13,7 @@ import { rebuild } from "../../../src/rebuild/backup.ts";
 import { derive } from "../../../src/rebuild/derive.ts";
 import { origins } from "../../../src/records/mints.ts";
 import { recordNames } from "../../../src/records/names.ts";
+import { orderReplacement } from "../../../src/settlement/authority.ts";
 import { spanOf } from "../../../src/settlement/commitment.ts";
 import { walletOf } from "../../../src/settlement/committer.ts";
 import { CommitmentReader, readCommitments, readPayload, withoutReplaced } from "../../../src/settlement/reader.ts";
@@ -87,6 +89,8 @@ class World {
     this.#leader ??= this.#elect();
     const { term, settling } = this.#leader;
     try {
+      // The operator gives up what lost sequencers had sent. `../../bridge/sim/copies.ts` has those who don't.
+      if (this.rebuilds > 0) this.rollup.records.write([orderReplacement(Date.now())]);
       const problem = await settling.round();
       await this.#compare();
       return problem;

@@ -1,0 +1,137 @@
+/**
+ * Decides whether these sequencers may go on, with Bitcoin as the witness of their disks. Pure.
+ *
+ * An old disk looks whole to itself, and a copy looks like the original. Had they the right to replace what Bitcoin has,
+ * finalized blocks would change, and coins that were withdrawn could be withdrawn again. So:
+ *
+ * 1. Sequencers stop if the last commitment on Bitcoin, or one in the mempool, is to a block that they lack. Of two
+ *    copies that run, the one whose commitment comes second stops.
+ * 2. Only an operator's order lets them replace it. The order covers the commitments that the next reading finds, and no
+ *    later one. So it is void on a disk that returns after another disaster, and beside a copy that still commits.
+ * 3. A disk that has moved to another installation stops until an operator says that the original is gone.
+ */
+
+import { areEqual, type Bytes, type ChainReader, EMPTY, type Hash, toHex } from "@coracle/evm";
+import { compareWithWitness } from "@coracle/pod";
+import { targetOf } from "../names.ts";
+import { recordNames, textIn } from "../records/names.ts";
+import type { RecordChange, Records } from "../records/records.ts";
+import { orderIn, type ReplaceOrder } from "../records/stop.ts";
+
+/** A commitment, or a transaction that may be one, that these sequencers have not made. */
+export interface ForeignCommitment {
+  /** The hash of its last block, which fee bumps don't change. Otherwise the output that it spends. */
+  readonly id: string;
+  /** Of its last block. Undefined if the Bitcoin node does not show the transactions in its mempool. */
+  readonly height?: bigint;
+  readonly isMined: boolean;
+}
+
+/** Where a sequencer runs in Kubernetes. */
+export interface Site {
+  readonly namespace: string;
+  readonly lease: string;
+  readonly pod: string;
+  readonly installation: string | undefined;
+}
+
+export interface AuthorityFacts {
+  readonly records: Records;
+  /** Of the newest block here. */
+  readonly height: bigint;
+  /** The last mined commitment if it is foreign, and the foreign ones in the mempool. */
+  readonly foreign: readonly ForeignCommitment[];
+  /** Whether Bitcoin has a rotation of the key that the records lack. */
+  readonly lacksRotation: boolean;
+  readonly site: Site | undefined;
+}
+
+/** An open order may get into a volume snapshot, so it must expire. */
+const ORDER_OPEN_MS = 24 * 3_600_000;
+const ROLLUP = "rollup";
+
+const MISSED_ROTATION =
+  "Bitcoin has a rotation that this rollup lacks, so the old key signs no block. Put the new key into the Secret sequencer-secrets, and restore the backup again.";
+const NOTHING_MADE = "No block, deposit address, commitment or payout is made.";
+
+/** Undefined if the chain has this block, whether or not it has the batch that ends with it. */
+export function foreignTo(
+  chain: Pick<ChainReader, "hashAt">,
+  block: { readonly last: bigint; readonly hash: Hash } | undefined,
+  isMined: boolean,
+): ForeignCommitment | undefined {
+  if (!block || areEqual(chain.hashAt(block.last) ?? EMPTY, block.hash)) return undefined;
+  return { id: toHex(block.hash), height: block.last, isMined };
+}
+
+const encodeOrder = (order: ReplaceOrder): Bytes => Buffer.from(JSON.stringify(order));
+
+/** The operator's order to replace the commitments that Bitcoin has now. */
+export const orderReplacement = (nowMs: number): RecordChange => [
+  recordNames.replaceOrder,
+  encodeOrder({ openUntil: nowMs + ORDER_OPEN_MS }),
+];
+
+/** Binds an open order to the foreign commitments that a complete reading has found. Empty if none is open. */
+export function bindOrder(records: Records, found: readonly ForeignCommitment[], nowMs: number): RecordChange[] {
+  const order = orderIn(records);
+  if ("ids" in order) return [];
+  const ids = nowMs <= order.openUntil ? [...new Set(found.map(({ id }) => id))] : [];
+  return [[recordNames.replaceOrder, ids.length > 0 ? encodeOrder({ ids }) : undefined]];
+}
+
+export function mayReplace(records: Records, { id }: ForeignCommitment): boolean {
+  const order = orderIn(records);
+  return "ids" in order && order.ids.includes(id);
+}
+
+/** A restore is the operator's word that the rollup now runs here. Only a forced one replaces commitments. */
+export const changesOfRestore = (isForced: boolean, nowMs: number): readonly RecordChange[] => [
+  [recordNames.stopped, undefined],
+  [recordNames.location, undefined],
+  isForced ? orderReplacement(nowMs) : [recordNames.replaceOrder, undefined],
+];
+
+export const locationOf = ({ namespace, lease }: Site): string => `${namespace}/${lease}`;
+
+/** Why the sequencers must stop, and what to do. Undefined if they may go on. */
+export function decideStop({ records, height, foreign, lacksRotation, site }: AuthorityFacts): string | undefined {
+  if (lacksRotation) return MISSED_ROTATION;
+  const lacked = foreign.filter((each) => !mayReplace(records, each));
+  const recordedAt = textIn(records, recordNames.location);
+  const verdict = compareWithWitness(
+    { store: ROLLUP, position: 0, location: site && locationOf(site) },
+    // A height says nothing here: a longer chain may lack a committed block too.
+    { store: ROLLUP, position: 0, holds: lacked.map(({ id }) => id), location: recordedAt },
+  );
+  if (verdict.kind === "same") return undefined;
+  if (lacked[0]) return lackText(lacked[0], height, records.get(recordNames.settlement) === undefined, site);
+  return `These disks are from the sequencers with the Lease ${recordedAt}. ${NOTHING_MADE} If those still run, this is a copy: remove it, or run it without BITCOIN_URL. If they are gone for good, run: ${commandAt(site)} confirm-move`;
+}
+
+const commandAt = (site: Site | undefined): string =>
+  `${site ? `kubectl exec -n ${site.namespace} ${site.pod} -- ` : ""}mojave-sequencer`;
+
+function lackText(foreign: ForeignCommitment, ownHeight: bigint, isNew: boolean, site: Site | undefined): string {
+  const { height, isMined } = foreign;
+  const where = isMined ? "Bitcoin" : "Bitcoin's mempool";
+  // Records without a ledger are of a rollup that began anew, or are from its very first seconds.
+  if (isNew) {
+    const restore = site ? `run coracle restore ${targetOf(site)}, or without a backup ` : "";
+    return `${where} has the blocks of an earlier rollup with this key. ${NOTHING_MADE} To go on with that rollup, ${restore}see mojave-sequencer rebuild --help. To begin another, use a new key.`;
+  }
+  const found =
+    height === undefined
+      ? `${where} has a transaction of the committer that these sequencers have not made`
+      : `${where} has a commitment to ${height > ownHeight ? `block ${height}, and this disk ends at ${ownHeight}` : `another block ${height} than this disk has`}`;
+  return `${found}: the disk is old, or another copy of the rollup runs. ${NOTHING_MADE} If another copy runs, remove this one. Otherwise ${restoreAdvice(site)}`;
+}
+
+/** How to add the blocks that only Bitcoin has. It ends in a command. */
+export function restoreAdvice(site: Site | undefined): string {
+  const backUp = `${commandAt(site)} backup > rollup`;
+  if (!site)
+    return `add the blocks from Bitcoin. Run ${backUp}, stop the sequencer, and run: mojave-sequencer restore --replace --catch-up true < rollup`;
+  const restore = `coracle restore ${targetOf(site)}`;
+  return `add the blocks from Bitcoin with ${restore}. Without a backup, run: ${backUp} && ${restore} --from rollup`;
+}
