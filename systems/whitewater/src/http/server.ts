@@ -50,7 +50,7 @@ const MAX_HEAD_BYTES = 16_384;
 /** How often Node looks for clients that are too slow. Its default is half a minute. */
 const CHECK_INTERVAL_MS = 1000;
 /** Paths that the health checks of packages/pod answer. */
-const HEALTH_PATHS = /^\/(healthz\/|metrics$|integrity(\/verify)?$)/;
+const HEALTH_PATHS = /^\/(healthz\/|metrics$|witness$|integrity(\/verify)?$)/;
 
 /** Starts the server. Rejects with `listen` if the address is taken. */
 export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
