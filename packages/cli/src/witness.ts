@@ -91,7 +91,7 @@ export function dataLossOf(
 export const dataLossLines = ({ members, restore, accept }: DataLoss): string[] => [
   "Data is missing",
   `  The disks of ${members.join(", ")} are empty or old, and no running member has what they lack.`,
-  "  If a member that is down may have it, or if the volumes still exist, bring those back first.",
+  "  First wait for members that are down or starting, and look for the old volumes: they may have it.",
   `  To restore the newest backup: ${restore}`,
   `  To go on without that data instead: ${accept}`,
 ];
