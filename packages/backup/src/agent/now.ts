@@ -75,11 +75,11 @@ export async function archivePresent(
 export function recordRestore(
   system: BackupSystem,
   options: BackupNowOptions,
-  restored: Omit<ParentRecord, "reason">,
+  { atMs, ...restored }: Omit<ParentRecord, "reason"> & { readonly atMs?: number | undefined },
 ): Promise<string> {
   return withMembers(system, options, async (context, sighting) => {
     const { store } = await findOwnStore(context, sighting);
-    await recordParent(context, store, { ...restored, reason: "restore" });
+    await recordParent(context, store, { ...restored, reason: "restore" }, atMs);
     return store;
   });
 }

@@ -8,6 +8,7 @@ import { restoreBackup } from "../recovery/restore.ts";
 import { packBackup } from "../recovery/stream.ts";
 import { verifyBackups } from "../recovery/verify.ts";
 import { openScratch } from "../scratch.ts";
+import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, recipientsOf } from "./inputs.ts";
 
@@ -16,6 +17,7 @@ export interface Flags {
   readonly json?: boolean;
   readonly store?: string;
   readonly toTime?: string;
+  readonly at?: string;
   readonly shard?: string;
   readonly backupKey?: string;
   readonly out?: string;
@@ -88,6 +90,7 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
       "--store <id>": "the store that was restored (default: a backup outside the archive)",
       "--to-time <time>": "its moment, as the restore has named it",
       "--shard <number>": "only this shard was restored",
+      "--at <time>": "when the restore was made (default: now)",
     },
     run: restored,
   },
@@ -124,13 +127,14 @@ async function restore({ system, options, flags, io: { env } }: Call) {
   return await restoreBackup(system, { ...options, keepIn, recordIn: destination });
 }
 
-async function restored({ system, options }: Call) {
+async function restored({ system, options, flags }: Call) {
   const { store: parent, toTimeMs, shard } = options;
   if ((parent === undefined) !== (toTimeMs === undefined))
     throw new BackupError(
       "bad-setting",
       "Give both --store and --to-time, or neither for a backup outside the archive.",
     );
-  const store = await recordRestore(system, options, { store: parent, untilMs: toTimeMs ?? 0, shard });
+  const atMs = flags.at === undefined ? undefined : parseTime(flags.at);
+  const store = await recordRestore(system, options, { store: parent, untilMs: toTimeMs ?? 0, shard, atMs });
   return { store, text: `Recorded that store ${store} was restored.` };
 }

@@ -1,4 +1,6 @@
 import { applyAll } from "../apply.ts";
+import { backupContextOf } from "../backup-context.ts";
+import { recordEarlierRestore } from "../backups/lineage.ts";
 import { waitForFirstBackup } from "../backups/first-backup.ts";
 import { type AgentPlan, applyAgent, planAgent, prepareFiles, removeAgent } from "../backups/install.ts";
 import { urlOf } from "../backups/settings.ts";
@@ -70,7 +72,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const serving = await runStep("Wait until it serves", (report) =>
     waitUntilServing(deployment, () => summarize(deployment, call), { timeoutMs, report, isEmbedded }),
   );
-  const summary = agent ? { ...serving, backups: await startBackups(agent, timeoutMs) } : serving;
+  const summary = agent ? { ...serving, backups: await startBackups(call, agent, timeoutMs) } : serving;
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   // Pods of manifests without settings are shown by namespace.
   const folderView = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
@@ -91,8 +93,10 @@ function backupFlagsOf({ name, backupAgent }: System, options: OptionValues): Se
 }
 
 /** This comes after the members serve, so that a new agent never meets members of an older release. */
-const startBackups = (agent: AgentPlan, timeoutMs: number): Promise<BackupStatus> =>
+const startBackups = (call: CommandContext, agent: AgentPlan, timeoutMs: number): Promise<BackupStatus> =>
   runStep(`Back up to ${urlOf(agent.settings)}`, async (report) => {
     await applyAgent(agent, report);
-    return waitForFirstBackup(agent, { timeoutMs, report });
+    const status = await waitForFirstBackup(agent, { timeoutMs, report });
+    await recordEarlierRestore(agent, () => backupContextOf(call, agent.deployment, { log: report }), report);
+    return status;
   });
