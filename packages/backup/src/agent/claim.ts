@@ -61,7 +61,12 @@ export async function recordOwner(context: ClaimContext, store: string, minMs = 
   await destination.put(key, encodeRecord(key, { location }), signal);
 }
 
-export async function recordParent(context: ClaimContext, store: string, record: ParentRecord, atMs = context.runtime.wallMs()): Promise<void> {
+export async function recordParent(
+  context: ClaimContext,
+  store: string,
+  record: ParentRecord,
+  atMs = context.runtime.wallMs(),
+): Promise<void> {
   const { destination, runtime, signal, system } = context;
   const key = recordKey(storeRoot(system, store), "parent", { atMs, id: runtime.newId() });
   await destination.put(key, encodeRecord(key, record), signal);

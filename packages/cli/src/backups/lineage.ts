@@ -3,8 +3,8 @@ import type { BackupContext } from "@coracle/backup";
 import { messageOf } from "@coracle/base";
 import { nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { ignoring } from "../objects.ts";
 import { getCurrent, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { ignoring } from "../objects.ts";
 import { type Agent, askAgent, findAgent } from "./agent.ts";
 import { runInAgent } from "./agent-command.ts";
 import type { Selection } from "./archive.ts";
@@ -37,7 +37,11 @@ export async function recordRestore(deployment: SystemDeployment, context: Conte
 }
 
 /** Tells a new agent of a restore that was made before it was installed. Never rejects. */
-export async function recordEarlierRestore(agent: Agent, connect: () => Promise<Context>, log: Context["log"]): Promise<void> {
+export async function recordEarlierRestore(
+  agent: Agent,
+  connect: () => Promise<Context>,
+  log: Context["log"],
+): Promise<void> {
   await warnIfFails({ log }, async () => {
     const note = (await firstStatefulSet(agent.deployment))?.metadata?.annotations?.[RESTORED_ANNOTATION];
     if (!note) return;
@@ -48,7 +52,11 @@ export async function recordEarlierRestore(agent: Agent, connect: () => Promise<
 }
 
 async function tell(agent: Agent, context: Context, restored: Restored, ...flags: readonly string[]): Promise<void> {
-  await runInAgent({ ...restored, agent, context, signal: AbortSignal.timeout(RECORD_TIMEOUT_MS) }, "restored", ...flags);
+  await runInAgent(
+    { ...restored, agent, context, signal: AbortSignal.timeout(RECORD_TIMEOUT_MS) },
+    "restored",
+    ...flags,
+  );
 }
 
 async function firstStatefulSet(deployment: SystemDeployment): Promise<StatefulSet | undefined> {

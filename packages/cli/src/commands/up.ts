@@ -1,8 +1,8 @@
 import { applyAll } from "../apply.ts";
 import { backupContextOf } from "../backup-context.ts";
-import { recordEarlierRestore } from "../backups/lineage.ts";
 import { waitForFirstBackup } from "../backups/first-backup.ts";
 import { type AgentPlan, applyAgent, planAgent, prepareFiles, removeAgent } from "../backups/install.ts";
+import { recordEarlierRestore } from "../backups/lineage.ts";
 import { urlOf } from "../backups/settings.ts";
 import type { SetupFlags } from "../backups/setup.ts";
 import type { BackupStatus } from "../backups/status.ts";

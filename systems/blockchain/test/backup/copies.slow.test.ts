@@ -1,12 +1,15 @@
-import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { isDiverged } from "@coracle/backup";
+import { checkedJson } from "@coracle/base/integrity";
 import { loadConfig } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { readBackup, walletsText } from "../../src/backup/folder.ts";
 import { CHAIN_ANNOTATION, CONTAINER } from "../../src/backup/members.ts";
 import { restore } from "../../src/backup/restore.ts";
+import { checkBackup } from "../../src/backup/system.ts";
 import { readChain, streamChain } from "../../src/copies/chain-stream.ts";
 import { importWallets } from "../../src/copies/import-wallets.ts";
 import { replaceChain } from "../../src/copies/load-chain.ts";
@@ -42,6 +45,22 @@ it("a copy that is cut short or altered anywhere is refused, and the chain stays
     await expect(node.restore(altered), `byte ${at}`).rejects.toThrow(/is refused|can't be stored/);
   }
   expect((await node.start()).chain.tip.height).toBe(5);
+});
+
+it("a scheduled backup tells a longer chain from emptied disks from its own, and names its wallets", async () => {
+  const check = async ({ dir, copy, wallets }, previous = undefined) => {
+    const folder = await mkdtemp(join(dir, "backup-"));
+    await writeFile(join(folder, "chain"), copy);
+    await writeFile(join(folder, "miner-0.wallets.dat"), wallets);
+    await writeFile(join(folder, "contents.json"), checkedJson({ format: 1, files: [], skipped: [] }));
+    return checkBackup(folder, () => undefined, previous);
+  };
+  const [real, emptied] = [await stoppedNode(8), await stoppedNode(9)];
+  const facts = await check(real);
+  expect(facts).toMatchObject({ anchor: { height: 2 }, holds: [expect.stringMatching(/^[0-9a-f]{16}$/)] });
+  expect(await check(real, facts)).toEqual(facts);
+  await expect(check(emptied, facts)).rejects.toSatisfy(isDiverged);
+  expect((await check(emptied)).holds).not.toEqual(facts.holds);
 });
 
 it("a node that prunes and has filters takes a shorter chain, and finds the restored wallet's coins", async () => {
