@@ -4,6 +4,7 @@ import { describe, expect } from "vitest";
 import { decodePayout } from "../../src/bridge/payout.ts";
 import { bridgeStatus } from "../../src/bridge/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { sequencersKey } from "../../src/sequencer/bootstrap.ts";
@@ -151,7 +152,7 @@ describe("withdrawals", () => {
 
 describe("a withdrawal whose payout spent a deposit that a reorg removed:", () => {
   it.for([
-    ["it is paid from other coins if the deposit is gone", true],
+    ["it is paid from other coins if the deposit is gone, once the shortfall is covered", true],
     ["it is paid only once if the deposit returns", false],
   ])("%s", async ([, isGone], { fixture }) => {
     await fixture.credited(500_000n);
@@ -165,6 +166,8 @@ describe("a withdrawal whose payout spent a deposit that a reorg removed:", () =
     await expect.poll(() => fixture.status.withdrawalsWaiting).toBe(1);
     await fixture.nextRound();
     expect(fixture.status.problem).toEqual(isGone ? expect.stringContaining("Bitcoin refuses") : undefined);
+    const cover = { satoshis: 0n, script: Buffer.concat([Buffer.from("6a14", "hex"), WITHDRAWALS_ADDRESS]) };
+    if (isGone) fixture.bitcoin.pay([{ satoshis: 900_000n, script: fixture.script }, cover]);
     // The deposit that returns takes its time.
     for (let block = 0; block < 18; block++) {
       await fixture.mine(1, isGone || block > 10 ? 10 : 0);
