@@ -8,6 +8,7 @@ import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "n
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { releasePlan } from "./release/plan.mjs";
+import { releaseOf } from "./release/version.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -15,6 +16,9 @@ const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository, NPM_NAME: root
 if (!server || !repository) fail("Set GITHUB_SERVER_URL and GITHUB_REPOSITORY, as GitHub Actions does.");
 
 const { packages, problems } = releasePlan(root, `${server}/${repository}`, rootName);
+const release = releaseOf(root);
+if (!existsSync(join(root, "scripts/released/data", release)))
+  problems.push(`No test data of ${release} is kept. Make and commit it: node scripts/released-data.mjs ${release}`);
 if (problems.length > 0) fail(`${problems.join("\n")}\nNothing was published.`);
 
 for (const { folder, manifest, tag } of packages) {
