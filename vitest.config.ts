@@ -1,6 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { BriefReporter } from "./packages/testing/vitest/brief.ts";
 import { compiledSources } from "./packages/testing/vitest/compiled.ts";
+import { LongestFirst, resultsReporter } from "./packages/testing/vitest/durations.ts";
 
 const FOLDERS = "{packages/*/test,systems/*/test,scripts/test,docs/examples}";
 const END_TO_END = "packages/cli/test/e2e/**/*.test.ts";
@@ -49,6 +50,8 @@ export default defineConfig(({ mode }) => ({
   test: {
     globalSetup: ["announce", "leaks", "crashes"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
+    sequence: { sequencer: LongestFirst },
+    ...(process.env.TEST_RESULTS && { reporters: ["default", resultsReporter(process.env.TEST_RESULTS)] }),
     ...(process.env.QUICK_RUN && { reporters: [new BriefReporter()] }),
     projects: Object.entries(kinds).map(([name, kind]) => ({
       plugins: mode === "compiled" ? [compiledSources()] : [],

@@ -4,13 +4,16 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
   # A release waits for these jobs.
   workflow_call:
 
 permissions: {}
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -46,8 +49,9 @@ jobs:
       - run: npm test
         if: ${{ !cancelled() }}
 
+  # Pushes to main and pull requests keep to the budget. Every night, on request and before a release, everything runs.
   test:
-    name: Node.js ${{ matrix.node }}
+    name: Node.js ${{ matrix.node }} ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     permissions:
@@ -57,10 +61,21 @@ jobs:
       matrix:
         # The oldest supported version, and the one in the images.
         node: [20, 26]
+        part: >-
+          ${{ fromJSON((github.event_name == 'pull_request' || (github.event_name == 'push' && github.ref_type == 'branch'))
+          && '[""]' || '["1/4", "2/4", "3/4", "4/4"]') }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+          fetch-depth: 0
+      # Which tests have waited longest for their turn. The cache is saved only after a run that has passed.
+      - if: ${{ !matrix.part }}
+        uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+        with:
+          path: ${{ runner.temp }}/history
+          key: history-${{ matrix.node }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: history-${{ matrix.node }}-
       # .ci/run installs versions of Redis and Valkey with it that Debian does not have.
       - run: |
           docker run --rm --entrypoint cat mambaorg/micromamba:2 /bin/micromamba >"$RUNNER_TEMP/micromamba"
@@ -68,12 +83,15 @@ jobs:
       # Runs in Debian, because .ci/run installs Debian's packages. kubectl and helm come from the runner. The container
       # is privileged, because pods of the embedded cluster get mount and host-name namespaces.
       - run: >
-          docker run --rm --privileged --env CI
+          docker run --rm --privileged --env CI --env PART --env BASE
           --volume "$PWD:/src" --workdir /src
+          --volume "$RUNNER_TEMP/history:/root/.cache/coracle-ci/history"
           --volume "$(command -v kubectl):/usr/local/bin/kubectl:ro"
           --volume "$(command -v helm):/usr/local/bin/helm:ro"
           --volume "$RUNNER_TEMP/micromamba:/usr/local/bin/micromamba:ro"
           "node:$NODE_VERSION-bookworm"
-          sh -c 'git config --global --add safe.directory /src && .ci/run'
+          sh -c 'git config --global --add safe.directory /src && .ci/run ${PART:+--all --part $PART} ${BASE:+--since $BASE}'
         env:
           NODE_VERSION: ${{ matrix.node }}
+          PART: ${{ matrix.part }}
+          BASE: ${{ github.event.pull_request.base.sha }}

@@ -17,6 +17,8 @@ const machines = {
 
 describe.each(Object.entries(machines))("%s", (_, machine) => {
   it.each(files)("%s", (file) => {
+    // A file must not pass because all its forks are unknown.
+    expect.hasAssertions();
     const cases = Object.entries(JSON.parse(readFileSync(join(folder, file), "utf8")) as Record<string, StateCase>);
     for (const [name, test] of cases) {
       const posts = Object.entries(test.post).flatMap(([fork, posts]) =>

@@ -1,0 +1,29 @@
+/** Measures test files for `.ci/run`, and starts the longest first. */
+import { appendFileSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
+
+/** Appends a line of JSON for each test file that ends: its path, how long it took, and whether it has passed. */
+export const resultsReporter = (file: string): Reporter => ({
+  onTestModuleEnd(module: TestModule): void {
+    const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
+    const seconds = (prepareDuration + setupDuration + collectDuration + duration) / 1000;
+    const path = relative(module.project.config.root, module.moduleId);
+    appendFileSync(file, `${JSON.stringify([path, { seconds, hasPassed: module.ok() }])}\n`);
+  },
+});
+
+/** A long file that starts last would leave the other workers idle. */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { root } = this.ctx.config;
+    const recorded: Record<string, number> = JSON.parse(readFileSync(join(root, ".ci/durations.json"), "utf8")).files;
+    const secondsOf = ({ moduleId }: TestSpecification): number => recorded[relative(root, moduleId)] ?? 0;
+    const groupOf = ({ project }: TestSpecification): number => project.config.sequence.groupOrder;
+    // A process is used again only by the next file of the same project, so those that share one stay together.
+    const sharedAs = ({ project }: TestSpecification): string => (project.config.isolate ? "" : project.name);
+    return (await super.sort(files)).sort(
+      (a, b) => groupOf(a) - groupOf(b) || sharedAs(a).localeCompare(sharedAs(b)) || secondsOf(b) - secondsOf(a),
+    );
+  }
+}

@@ -1,0 +1,165 @@
+// @ts-check
+/** The checks and tests of CI. `.ci/run` calls this once it has installed their programs and built the checkout. */
+import { parseArgs } from "node:util";
+import { changedPaths, fingerprintOf, headCommit } from "./ci/changes.mjs";
+import { budgetOf, CORE, inTurn, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
+import { addToHistory, readDurations, readHistory, recordDurations } from "./ci/records.mjs";
+import { listOf, minutes, tableOf } from "./ci/report.mjs";
+import { runLongTests, STEPS } from "./ci/steps.mjs";
+import { describeTests, listLongTests } from "./ci/test-files.mjs";
+
+/** @typedef {import("./ci/plan.mjs").TestFile} TestFile */
+
+const help = `.ci/run                    the check, the public vectors, npm test, the core, changed tests, and others in turn
+.ci/run --all [--part 2/4] everything, or one of several parts that take about equally long
+.ci/run NAME...            only the long tests whose paths contain one of these
+
+  --since COMMIT  what counts as changed, among the tests that this machine has not run yet
+  --record        writes the measured durations to .ci/durations.json
+  --dry-run       prints the plan, by the recorded durations`;
+
+/** Starting Vitest once more for less than this is not worth it. */
+const MIN_ROUND_SECONDS = 30;
+
+/** @type {(message: string) => never} */
+const refuse = (message) => {
+  console.error(`${message}\n\n${help}`);
+  process.exit(2);
+};
+
+function readArguments() {
+  const [flag, text] = /** @type {const} */ ([{ type: "boolean" }, { type: "string" }]);
+  const options = { all: flag, part: text, since: text, record: flag, "dry-run": flag, help: flag };
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch (error) {
+    return refuse(/** @type {Error} */ (error).message);
+  }
+}
+
+const { values: options, positionals: names } = readArguments();
+if (options.help) {
+  console.log(help);
+  process.exit(0);
+}
+const [part = 0, partCount = 0] =
+  /^(\d+)\/(\d{1,3})$/
+    .exec(options.part ?? "1/1")
+    ?.slice(1)
+    .map(Number) ?? [];
+if (part < 1 || part > partCount) refuse(`--part ${options.part} is not like 2/4.`);
+if (options.part && !options.all) refuse("--part needs --all.");
+if (options.all && names.length > 0) refuse("Give either --all or names.");
+
+const startedAtMs = Number(process.env.CI_STARTED_AT) * 1000 || Date.now();
+const elapsedSeconds = () => (Date.now() - startedAtMs) / 1000;
+const [durations, history] = [readDurations(), readHistory()];
+const changed = changedPaths(options.since) ?? refuse(`There is no commit ${options.since} in this checkout.`);
+const listed = await listLongTests();
+const unknown = (names.length > 0 ? names : CORE).filter((name) => !listed.some(({ path }) => path.includes(name)));
+if (unknown.length > 0) refuse(`No long test has ${unknown.join(" or ")} in its path.`);
+
+const parts = [{ name: "install and build", seconds: elapsedSeconds(), hasPassed: true }];
+/** @type {import("./ci/records.mjs").Durations} */
+const measured = { steps: {}, files: {} };
+/** @type {Set<string>} */
+const started = new Set();
+/** @type {string[]} */
+const failed = [];
+/** @param {string} step */
+const secondsOf = (step) => measured.steps[step] ?? durations.steps[step] ?? 0;
+const stepsSeconds = () => Object.keys(STEPS).reduce((sum, step) => sum + secondsOf(step), 0);
+
+/**
+ * A failure does not end the run, so that one run shows all failures.
+ *
+ * @param {string} name
+ * @param {() => boolean} work
+ */
+function runPart(name, work) {
+  console.log(`\n=== ${name}, after ${minutes(elapsedSeconds())}`);
+  const before = elapsedSeconds();
+  const hasPassed = work();
+  const seconds = elapsedSeconds() - before;
+  parts.push({ name, seconds, hasPassed });
+  return hasPassed ? seconds : undefined;
+}
+
+/** @param {readonly TestFile[]} files */
+function runFiles(files) {
+  const paths = files.map(({ path }) => path);
+  const fingerprints = new Map(paths.map((path) => [path, fingerprintOf(path)]));
+  const run = history.runs + 1;
+  runPart(`long tests: ${paths.length} of ${listed.length} files`, () => {
+    const { hasPassed, results } = runLongTests(paths);
+    const entries = [...fingerprints].map(([path, fingerprint]) => {
+      const result = results.get(path) ?? { seconds: 0, hasPassed: false };
+      started.add(path);
+      if (result.hasPassed) measured.files[path] = result.seconds;
+      else failed.push(path);
+      return [path, { run, fingerprint, ...result }];
+    });
+    addToHistory(run, Object.fromEntries(entries));
+    return hasPassed && paths.every((path) => path in measured.files);
+  });
+}
+
+/** The files that the arguments name; undefined if the budget decides. */
+function chosenFiles() {
+  // Without this machine's history, so that the parts of separate machines add up to everything.
+  const files = describeTests(listed, { durations, history: { runs: 0, files: {} }, changed });
+  if (names.length > 0) return files.filter(({ path }) => names.some((name) => path.includes(name)));
+  return options.all ? partsOf(files, partCount, stepsSeconds())[part - 1] : undefined;
+}
+
+function queueOfFiles() {
+  const slowness = secondsOf("npm test") / (durations.steps["npm test"] ?? 1);
+  return inTurn(describeTests(listed, { durations, history, changed, slowness }), headCommit());
+}
+
+function runWithinBudget() {
+  const budget = budgetOf(secondsOf("npm test"));
+  let queue = queueOfFiles();
+  console.log(
+    `\nThe budget is ${minutes(budget)}.\n${listOf("The core, and changed tests", queue.filter(isRequired))}`,
+  );
+  do {
+    const round = nextRound(queue, budget - elapsedSeconds());
+    if (round.length === 0) break;
+    runFiles(round);
+    queue = queue.filter(({ path }) => !started.has(path));
+  } while (budget - elapsedSeconds() >= MIN_ROUND_SECONDS);
+  console.log(`\n${listOf("NOT RUN, and first in the next runs (.ci/run --all runs them)", queue)}`);
+}
+
+const chosen = chosenFiles();
+if (options["dry-run"]) {
+  const queue = chosen ?? queueOfFiles();
+  const round = chosen ?? nextRound(queue, budgetOf(secondsOf("npm test")) - secondsOf("build") - stepsSeconds());
+  const later = queue.filter((file) => !round.includes(file));
+  if (chosen) console.log(listOf("Long tests", chosen));
+  else {
+    const inFirstRound = round.filter((file) => !isRequired(file));
+    console.log(listOf("The core, and changed tests", round.filter(isRequired)));
+    console.log(`${listOf("In turn", inFirstRound)}\n${listOf("As far as time is left", later)}`);
+  }
+  process.exit(0);
+}
+
+if (names.length === 0 && part === 1) {
+  measured.steps.build = elapsedSeconds();
+  for (const [name, step] of Object.entries(STEPS)) {
+    const seconds = runPart(name, step);
+    if (seconds !== undefined) measured.steps[name] = seconds;
+  }
+}
+if (!chosen) runWithinBudget();
+else if (chosen.length > 0) runFiles(chosen);
+if (options.record) recordDurations(measured);
+
+const quickSeconds = measured.steps["npm test"];
+const ratio = quickSeconds ? `, ${(elapsedSeconds() / quickSeconds).toFixed(1)} times as long as npm test` : "";
+console.log(`\n${tableOf(parts)}`);
+for (const path of failed) console.log(`FAILED ${path}`);
+console.log(`${started.size} of ${listed.length} long test files ran. In all: ${minutes(elapsedSeconds())}${ratio}.`);
+process.exitCode = parts.every(({ hasPassed }) => hasPassed) ? 0 : 1;

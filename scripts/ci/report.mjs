@@ -1,0 +1,34 @@
+// @ts-check
+/** The text that a run of CI ends with. */
+import { basename, dirname } from "node:path";
+import { secondsFor } from "./plan.mjs";
+
+/** @typedef {import("./plan.mjs").TestFile} TestFile */
+
+/** @param {number} seconds */
+export const minutes = (seconds) => `${(seconds / 60).toFixed(1)} min`;
+
+/**
+ * A heading, and a line for each folder.
+ *
+ * @param {string} title
+ * @param {readonly TestFile[]} files
+ */
+export function listOf(title, files) {
+  if (files.length === 0) return `${title}: none.`;
+  const paths = files.map(({ path }) => path).sort();
+  /** @param {string} folder */
+  const namesIn = (folder) =>
+    paths.filter((path) => dirname(path) === folder).map((path) => basename(path, ".test.ts"));
+  const lines = [...new Set(paths.map(dirname))].map((folder) => `  ${folder}/: ${namesIn(folder).join(" ")}`);
+  const count = files.length === 1 ? "1 file" : `${files.length} files`;
+  return [`${title}: ${count}, about ${minutes(secondsFor(files))}`, ...lines].join("\n");
+}
+
+/** @param {readonly { name: string, seconds: number, hasPassed: boolean }[]} parts */
+export const tableOf = (parts) =>
+  parts
+    .map(
+      ({ name, seconds, hasPassed }) => `${hasPassed ? "passed" : "FAILED"} ${minutes(seconds).padStart(9)}  ${name}`,
+    )
+    .join("\n");
