@@ -12,6 +12,7 @@ import type { Summary } from "../../src/summary.ts";
 import { mineLess } from "./blockchain-miners.ts";
 import { typeHints, typeHintsByContext } from "./hints.ts";
 import { forgetfulDns, type Installation, install, type Outcome } from "./installation.ts";
+import { expectBlocksAfterKill } from "./killed-member.ts";
 
 /** Only an upper limit, since the machine may be busy. */
 const TIMEOUT_MS = 300_000;
@@ -20,7 +21,7 @@ let coracle: Installation;
 let env: Readonly<Record<string, string>>;
 let up: Outcome;
 beforeAll(async () => {
-  coracle = await install(forgetfulDns);
+  coracle = await install(`${forgetfulDns}restartBackoffMs: 200\n`);
   const HOME = join(coracle.home, "empty");
   await mkdir(HOME);
   env = { HOME };
@@ -110,6 +111,9 @@ describe("coracle logs blockchain", () => {
     expect(text).toContain("mined a block");
   });
 });
+
+it("blockchain adds blocks on every node after a miner was killed", () =>
+  expectBlocksAfterKill(coracle, "blockchain", { victim: "miner-0", members: /^(miner|webserver)-[01]$/, count: 4 }));
 
 describe("coracle drill blockchain", () => {
   it("sets a miner's clock wrong; nodes agree afterwards, and nothing is lost", {

@@ -12,6 +12,7 @@ import { type Account, accountFromMnemonic } from "../../../../systems/mezo/src/
 import type { Summary } from "../../src/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { expectBlocksAfterKill } from "./killed-member.ts";
 import { loseValidatorsOfSubscribers } from "./mezo-subscriptions.ts";
 import { quicken } from "./mezo-testnet.ts";
 
@@ -26,7 +27,7 @@ let coracle: Installation;
 let summary: Summary;
 let payer: Account;
 beforeAll(async () => {
-  coracle = await install(forgetfulDns);
+  coracle = await install(`${forgetfulDns}restartBackoffMs: 200\n`);
   // `up` does the same if there are no such files yet.
   await makeObjects(join(coracle.home, "mezo"));
   const testnet = join(coracle.home, "mezo", "testnet");
@@ -81,6 +82,9 @@ describe.runIf(kubectl)("coracle up mezo", () => {
     await pay(0n);
     await expect.poll(() => ask("eth_getBalance", PAYEE, "latest"), SOON).toBe(`0x${ETHER.toString(16)}`);
   });
+
+  it("adds blocks on every validator after one was killed", () =>
+    expectBlocksAfterKill(coracle, "mezo", { victim: "mezo-node-0-0", members: /^mezo-node-/, count: 5 }));
 
   it(
     "prints commands that work, and continues without the validator that they delete",

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Summary } from "../../src/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { expectBlocksAfterKill } from "./killed-member.ts";
 import { runPage } from "./page.ts";
 
 const kubectl = program("kubectl");
@@ -20,7 +21,7 @@ const TEN_COINS = `0x${(10n ** 19n).toString(16)}`;
 let coracle: Installation;
 let summary: Summary;
 beforeAll(async () => {
-  coracle = await install(forgetfulDns);
+  coracle = await install(`${forgetfulDns}restartBackoffMs: 200\n`);
   summary = JSON.parse(await coracle.ok("coracle up mojave --json", { timeoutMs: TIMEOUT_MS }));
 }, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
@@ -74,6 +75,9 @@ describe.runIf(kubectl)("coracle up mojave", () => {
     expect(summary.pods.map(({ role }) => role).sort()).toEqual([...Array(6).fill(""), "leader", "standby"]);
     await expect.poll(() => ask("eth_chainId"), SOON).toBe("0x6c1");
   });
+
+  it("adds blocks on every node after its leader was killed", () =>
+    expectBlocksAfterKill(coracle, "mojave", { victim: "leader", members: /^mojave-(sequencer|node)-/, count: 3 }));
 
   it("prints commands that work: one pays, and one deletes the leader", async () => {
     expect(await typeHints(coracle, "mojave")).toMatch(/^10 coins for 0x1000/m);

@@ -90,6 +90,20 @@ describe("coracle up", () => {
     expect(stderr).toMatch(/main +the reason is here/);
     expect(stderr).toMatch(/still waiting for deployment\/crash: 0 of 1 pods ready/);
   });
+
+  it("succeeds without an optional workload, and prints what its absence means", async () => {
+    const path = join(coracle.home, "parts.yaml");
+    const note = 'annotations: {coracle.dev/optional: "everyone counts alone"}';
+    const needed = deployment("needed", "busybox", (text) =>
+      text.replace(/command: .*/, 'command: [sleep, "1000"]\n      terminationGracePeriodSeconds: 0'),
+    );
+    const nice = deployment("nice", "no-such-image", (text) => text.replace("{name: nice}", `{name: nice, ${note}}`));
+    await writeFile(path, `${needed}---\n${nice}`);
+    const { code, stdout, output } = await coracle.sh(`coracle up ${path}`);
+    expect([code, output]).toEqual([0, expect.stringContaining("Without")]);
+    expect(stdout).toMatch(/container main of pod nice-.*ErrImagePull.*everyone counts alone/);
+    expect(await coracle.ok("coracle status parts.yaml", { cwd: coracle.home })).toContain("everyone counts alone");
+  });
 });
 
 describe("coracle up, with Jobs and single pods", () => {
