@@ -1,4 +1,4 @@
-import { readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
@@ -234,6 +234,23 @@ describe("snapshots", () => {
     for await (const _ of (await store.snapshot()).chunks) break;
     await store.close();
     store = await openStore({ dir });
+  });
+
+  it("let their pages be reused when the reader stops in the middle", async () => {
+    const rewrite = async (times: number) => {
+      for (let i = 0; i < times; i++) {
+        fill(10_000);
+        // A snapshot first writes everything to the file.
+        await drain((await store.snapshot()).chunks);
+      }
+      return (await stat(join(dir, "data.mdb"))).size;
+    };
+    const before = await rewrite(6);
+    const chunks = (await store.snapshot()).chunks[Symbol.asyncIterator]();
+    // The header, and the first frame of rows.
+    for (let i = 0; i < 2; i++) await chunks.next();
+    await chunks.return();
+    expect(await rewrite(12)).toBeLessThan(1.5 * before);
   });
 
   it.each([

@@ -118,8 +118,11 @@ function releaseWhenDone(
 ): AsyncIterable<Uint8Array> {
   let isReleased = false;
   const end = (): void => {
-    if (!isReleased) release();
+    if (isReleased) return;
     isReleased = true;
+    // An open cursor would keep the read transaction, and LMDB would then reuse no page.
+    frames.return?.();
+    release();
   };
   const next = async (): Promise<IteratorResult<Uint8Array>> => {
     await new Promise((resolve) => setImmediate(resolve));
