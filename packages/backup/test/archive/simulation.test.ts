@@ -196,7 +196,7 @@ function statesAt({ shard, forks }: Life, timeMs: number): string[] {
 }
 
 const { BACKUP_SEED } = process.env;
-const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(8)).keys()])];
+const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(15)).keys()])];
 
 test.each(seeds)("every moment that the catalogue offers restores exactly (BACKUP_SEED=%i)", async (seed) => {
   const simulation = new Simulation(seed);

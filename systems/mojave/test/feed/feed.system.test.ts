@@ -1,6 +1,7 @@
 import { decodeBlock, hashHeader, keccak256, randomAccounts, toHex } from "@coracle/evm";
 import { createEndpoint } from "@coracle/wire";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { DepositRelay } from "../../src/deposits/relay.ts";
 import { connectFeed, type FeedClient } from "../../src/feed/connect.ts";
 import { CopySender } from "../../src/feed/copies.ts";
 import { type FeedNetwork, methods, networkName, PROTOCOL, SOURCE } from "../../src/feed/protocol.ts";
@@ -96,6 +97,19 @@ const BOUNDS: Readonly<Record<string, () => Promise<void> | void>> = {
       Array.from({ length: 600 }, (_, i) => [recordNames.seal(BigInt(1000 + i)), Uint8Array.of(1)] as const),
     );
     expect(await client.seals(1000n)).toHaveLength(512);
+  },
+  deposits: async () => {
+    let fail = () => {};
+    const silence = new Promise<Uint8Array>((_, reject) => {
+      fail = () => reject(new TypeError("the sequencer is gone"));
+    });
+    const relay = new DepositRelay({ chainId: 1729n, peers: () => [() => silence], sequencers: () => undefined });
+    Object.assign(source, { deposits: relay.pass });
+    await expect(client.deposits(new Uint8Array(513).fill(1))).rejects.toThrow("no request for a deposit address");
+    const requests = Array.from({ length: 51 }, () => relay.pass(Uint8Array.of(1)).catch(({ message }) => message));
+    expect(await requests.pop()).toContain("too many requests");
+    fail();
+    expect(new Set(await Promise.all(requests))).toEqual(new Set(["the sequencer is gone"]));
   },
   // These two answer with numbers that the source has at hand.
   finality: async () => expect(Object.keys(await client.finality())).toEqual(["safe", "finalized"]),
