@@ -239,7 +239,7 @@ describe("snapshots", () => {
   it("let their pages be reused when the reader stops in the middle", async () => {
     const rewrite = async (times: number) => {
       for (let i = 0; i < times; i++) {
-        fill(10_000);
+        apply(...Array.from({ length: 500 }, (_, key) => set(`key${key}`, `${i}`.padEnd(4000))));
         // A snapshot first writes everything to the file.
         await drain((await store.snapshot()).chunks);
       }
