@@ -61,7 +61,12 @@ export async function readToTip(context: ReadContext, gate: BitcoinGate | undefi
 }
 
 /** Runs beside the bridge, so that no trouble with payouts makes the sequencers miss a deadline. */
-export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000, gate?: BitcoinGate): LeaderTask => ({
+export const createForcedTask = (
+  anyChainBitcoin: Bitcoin,
+  everyMs = 5_000,
+  gate?: BitcoinGate,
+  findLag?: () => Promise<string | undefined>,
+): LeaderTask => ({
   name: "forced transactions",
   isVital: false,
   async run(term, onWorking) {
@@ -75,7 +80,9 @@ export const createForcedTask = (anyChainBitcoin: Bitcoin, everyMs = 5_000, gate
     };
     try {
       for (; !signal.aborted; await pause(everyMs, signal)) {
-        await readToTip(context, gate);
+        // The tip of a node that is behind may be below a takeover.
+        const lag = gate && !gate.isOpen && (await findLag?.().catch(messageOf));
+        await readToTip(context, lag ? undefined : gate);
         onWorking?.();
       }
     } catch (error) {

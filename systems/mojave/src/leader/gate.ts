@@ -4,7 +4,7 @@
  * The gate is closed when the process starts, because only then can the disk have been swapped. It opens for good
  * - once the leader has read Bitcoin to its tip, for commitments and for takeovers;
  * - once a standby has followed a leader that makes blocks, so a failover waits for no Bitcoin node;
- * - if the rollup has never reached Bitcoin, and the node does not answer: manifests name one even where none runs;
+ * - if the rollup has never reached Bitcoin, and the node can't be read: manifests name one even where none runs;
  * - if the node can't be read after a forced restore, which gives up whatever Bitcoin has.
  *
  * So losing the Bitcoin node stops no running rollup. What the leader finds there stops it at any time, by a record
@@ -23,6 +23,7 @@ export type Reading = "commitments" | "takeovers";
 
 export class BitcoinGate {
   readonly #records: Records;
+  readonly #hasBitcoin: boolean;
   readonly #now: () => number;
   /** What the leader has yet to read, each with what has kept it from that. */
   readonly #unread = new Map<Reading, string | undefined>();
@@ -31,6 +32,7 @@ export class BitcoinGate {
   /** Without a Bitcoin node, the gate is open. `now` is the monotonic clock, in milliseconds. */
   constructor(records: Records, hasBitcoin: boolean, now = () => performance.now()) {
     this.#records = records;
+    this.#hasBitcoin = hasBitcoin;
     this.#now = now;
     if (hasBitcoin) this.#unread.set("commitments", undefined).set("takeovers", undefined);
   }
@@ -51,9 +53,14 @@ export class BitcoinGate {
     if (this.#unread.has(reading)) this.#unread.set(reading, reason);
   }
 
+  /** Without a Bitcoin node nothing is committed or paid, so a stop is not obeyed. It holds again once there is one. */
+  whyStopped(): string | undefined {
+    return this.#hasBitcoin ? whyStopped(this.#records) : textIn(this.#records, recordNames.replaced);
+  }
+
   /** Why the leader must make nothing now, for its operator. Undefined if it may go on. Only a leader asks. */
   whyHeld(): string | undefined {
-    return whyStopped(this.#records) ?? this.#whyWaiting();
+    return this.whyStopped() ?? this.#whyWaiting();
   }
 
   /** The same for users, who learn neither addresses nor commands. */

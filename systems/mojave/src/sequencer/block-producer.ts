@@ -51,7 +51,7 @@ export interface BlockOptions {
 export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: BlockOptions): LeaderTask {
   const blockTimer = new BlockTimer(sequencer.node.chain);
   const idleLeftMs = (term: Term) => (idleTracker?.idleMs(term.epoch) ?? 0) - blockTimer.sinceMs;
-  const isHeld = (term: Term) => (sequencer.gate?.whyHeld() ?? whyStopped(term.records)) !== undefined;
+  const isHeld = (term: Term) => (sequencer.gate ? sequencer.gate.whyHeld() : whyStopped(term.records)) !== undefined;
   return {
     name: "blocks",
     isVital: true,

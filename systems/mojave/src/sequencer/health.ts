@@ -4,7 +4,6 @@ import { statfs } from "node:fs/promises";
 import { INSTALLATION_VARIABLE } from "@coracle/kube";
 import type { HealthCheck } from "@coracle/pod";
 import { targetOf } from "../names.ts";
-import { whyStopped } from "../records/stop.ts";
 import { restoreAdvice } from "../settlement/authority.ts";
 import type { Sequencer } from "./open.ts";
 import { currentSite } from "./site.ts";
@@ -29,8 +28,8 @@ export function lostDiskAdvice(abstention: string): string | undefined {
 export const withAdvice = (abstention: string): string => lostDiskAdvice(abstention) ?? abstention;
 
 /** Why this sequencer serves nobody because of Bitcoin. Only the leader reads it. */
-export const whyHeld = ({ log, records, gate }: Pick<Sequencer, "log" | "records" | "gate">): string | undefined =>
-  log.status().role === "primary" ? gate.whyHeld() : whyStopped(records);
+export const whyHeld = ({ log, gate }: Pick<Sequencer, "log" | "gate">): string | undefined =>
+  log.status().role === "primary" ? gate.whyHeld() : gate.whyStopped();
 
 /**
  * Ready are the leader and every standby that has all blocks. During a rolling update, the next sequencer is stopped as

@@ -110,7 +110,7 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
   return [
     createTestCoins(address),
     createCommitter({ bitcoin, confirmations, maxFeeRate, gate, findLag: () => findLag(address), site: currentSite() }),
-    createForcedTask(bitcoin, undefined, gate),
+    createForcedTask(bitcoin, undefined, gate, () => findLag(address)),
     createSignerCheck(settings["signer.urls"] ?? []),
     createCustodyBridge({
       ...custodyOf(settings),

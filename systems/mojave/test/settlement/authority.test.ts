@@ -1,5 +1,6 @@
 /** Sequencers on an old disk, a copy of one, or a disk that has moved. */
 import { describe, expect, it, onTestFinished } from "vitest";
+import { createForcedTask } from "../../src/forced/task.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { BitcoinGate } from "../../src/leader/gate.ts";
 import { catchUp } from "../../src/rebuild/catch-up.ts";
@@ -101,6 +102,29 @@ describe("the gate", () => {
     gate.hasRead("takeovers");
     gate.cannotRead("commitments", "No node answers.");
     expect(gate.whyHeld()).toBeUndefined();
+  });
+
+  it("lets a stopped copy run without a Bitcoin node, but not deposed sequencers", () => {
+    const records = reached();
+    records.write([[recordNames.stopped, Buffer.from("a copy")]]);
+    const reasons = () => [true, false].map((hasBitcoin) => new BitcoinGate(records, hasBitcoin).whyHeld());
+    expect(reasons()).toEqual(["a copy", undefined]);
+    records.write([[recordNames.replaced, Buffer.from("deposed")]]);
+    expect(reasons()).toEqual(["deposed", "deposed"]);
+  });
+
+  it("learns nothing of takeovers from a Bitcoin node that is behind", async () => {
+    const records = reached();
+    const gate = new BitcoinGate(records, true);
+    gate.hasRead("commitments");
+    const lags = ["it has no peers", undefined];
+    const stop = new AbortController();
+    const term = { records, record: async () => {}, chain: { reader: { chainId: 1n } }, signal: stop.signal };
+    const wasOpen: boolean[] = [];
+    await createForcedTask({ until: () => ({}) } as never, 1, gate, async () => lags.shift()).run(term as never, () => {
+      if (wasOpen.push(gate.isOpen) === 2) stop.abort();
+    });
+    expect(wasOpen).toEqual([false, true]);
   });
 
   it("opens after a forced restore if Bitcoin is away", () => {
