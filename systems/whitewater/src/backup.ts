@@ -48,7 +48,9 @@ export async function save(context: BackupContext, { parent }: { readonly parent
     if (code !== 0) throw new WhitewaterError("refused", `${pod.name} could not be copied: ${stderr.trim()}`);
     await checkFile(file);
     const { revision, keys } = await summaryOf(file);
-    return { label: `revision-${revision}`, revision, keys, sizeBytes: (await stat(file)).size };
+    // A copy of old disks must not become the latest backup.
+    const label = `revision-${revision}${pod.waiting ? "-stale" : ""}`;
+    return { label, revision, keys, sizeBytes: (await stat(file)).size };
   });
   const text = `${saved.keys} keys as of revision ${saved.revision} are in ${saved.folder}.`;
   if (pod.isReady) return { ...saved, text };

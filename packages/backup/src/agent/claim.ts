@@ -4,7 +4,7 @@
  * fork: a store of their own, which names its parent and how much of it they share.
  */
 import { compareWithWitness } from "@coracle/pod";
-import { claimedAtMs, isRestoredSinceBackup, lastSeenMs, placeOf } from "../catalogue/lineage.ts";
+import { claimedAtMs, isRestoredSinceBackup, lastRestore, lastSeenMs, placeOf } from "../catalogue/lineage.ts";
 import { listSegments, loadCatalogue, loadStores } from "../catalogue/load.ts";
 import type { Branch, Catalogue, Tip } from "../catalogue/types.ts";
 import { DivergedError, isDiverged } from "../errors.ts";
@@ -140,8 +140,17 @@ async function fork(
     );
     if (family.some((each) => each.store === store)) continue;
     await recordParent(context, store, { ...parent, reason: hasLeft ? departure.reason : own ? "behind" : "copy" });
+    if (own) await passOnRestore(context, own, store);
     return store;
   }
+}
+
+/** Members on old disks answer no agent until they are restored, so the restore may be recorded before they fork. */
+async function passOnRestore(context: ClaimContext, parent: Catalogue, fork: string): Promise<void> {
+  const restore = lastRestore(parent);
+  if (!restore || restore.atMs < lastSeenMs(parent)) return;
+  const { reason, store, untilMs, shard } = restore;
+  await recordParent(context, fork, { reason, store, untilMs, shard }, context.runtime.wallMs() + 1);
 }
 
 /** The last archived moment of a shard that the members' log passes through, or 0 if it can't show any. */

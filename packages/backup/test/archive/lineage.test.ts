@@ -207,6 +207,24 @@ test("a chain that is restored to an earlier block goes on in its store", async 
   expect([production.name(), await production.restore()]).toEqual(["first", "abx"]);
 });
 
+test("old disks that are restored before the agent has seen them need no choice at the next restore", async () => {
+  const world = new World();
+  const production = install(world, world.store);
+  await production.write("a");
+  const disks = world.store.snapshot();
+  const untilMs = await production.write("bc");
+  production.agent.kill();
+  await world.run(1000);
+  world.store.startOn(disks, 2);
+  for (const value of "bc") world.store.write(value);
+  await production.recordRestore("first", untilMs);
+  await world.run(1000);
+  const restarted = install(world, world.store);
+  await restarted.write("xy");
+  expect(restarted.name()).toMatch(/^first-fork-/);
+  expect([await restarted.restore(), restarted.agent.status().findings.forkedAtMs]).toEqual(["abcxy", null]);
+});
+
 test("the last backup with a wallet outlasts the retention, and its loss is reported", async () => {
   const world = new World();
   world.store.keys = ["miner", "alice"];

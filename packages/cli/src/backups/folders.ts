@@ -14,6 +14,9 @@ export interface LocalBackup {
   readonly origin: string;
 }
 
+/** A copy of disks that are known to be old. It is restored only by its name. */
+export const isStale = ({ folder }: LocalBackup): boolean => folder.endsWith("-stale");
+
 export const backupsDir = ({ dir }: Home): string => join(dir, "backups");
 
 /** The names begin with the system and the time, so the last one is the newest. */
@@ -45,7 +48,8 @@ export async function findLocalBackup(home: Home, system: System, from: string, 
   if (from.includes("/")) throw new CliError(`${resolve(from)} does not exist. Nothing was changed.`);
   const backups = await backupsIn(backupsDir(home), system);
   const rows = backups.map((each) => [basename(each.folder), each.origin]);
-  const latest = backups.findLast((each) => installationIn(each.origin) === system.installation) ?? backups.at(-1);
+  const usable = backups.filter((each) => !isStale(each));
+  const latest = usable.findLast((each) => installationIn(each.origin) === system.installation) ?? usable.at(-1);
   if (from !== "latest" || !latest) {
     const names = rows.map(([name]) => name).join(", ");
     throw new CliError(`There is no backup ${from} in ${backupsDir(home)}. There are: ${names || "none"}.`);

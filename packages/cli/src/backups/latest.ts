@@ -13,7 +13,7 @@ import { type Agent, askAgent } from "./agent.ts";
 import { runInAgent } from "./agent-command.ts";
 import { withinTimeout } from "./archive.ts";
 import { type ArchiveState, type Candidate, chooseLatest, timeInName } from "./choose-latest.ts";
-import { backupsDir, backupsIn } from "./folders.ts";
+import { backupsDir, backupsIn, isStale } from "./folders.ts";
 import { listByJob } from "./jobs.ts";
 import type { RestoreInputs } from "./restore-plan.ts";
 import { urlOf } from "./settings.ts";
@@ -106,7 +106,7 @@ async function readFolders({ clusterRef, deployment }: RestoreInputs): Promise<C
   const mayBeOurs = (origin: string): boolean =>
     origin === "" ? installationIn(here) === undefined : withoutCluster(origin) === withoutCluster(here);
   return (await backupsIn(backupsDir(clusterRef.home), system))
-    .filter(({ folder, origin }) => mayBeOurs(origin) && !folder.endsWith("-incomplete"))
+    .filter((backup) => mayBeOurs(backup.origin) && !isStale(backup) && !backup.folder.endsWith("-incomplete"))
     .map(({ folder, origin }): Candidate => {
       const timeMs = timeInName(basename(folder));
       return { source: "local", from: folder, title: "on this machine", timeMs, isFromElsewhere: origin !== here };

@@ -31,3 +31,10 @@ it("latest accepts a backup with no recorded cluster, and ignores those of a sys
   expect(await find("latest", "production")).toBe("shop-20260102T000000Z-a");
   expect(await find("shop-old", "production")).toBe("shop-old");
 });
+
+it("restore takes a copy of old disks only by its name", async () => {
+  const { save, find } = await openBackups();
+  const [whole, stale] = ["shop-20260101T000000Z-revision-9", "shop-20260102T000000Z-revision-4-stale"];
+  for (const name of [whole, stale]) await save({ name }, "production");
+  expect([await find("latest", "production"), await find(stale, "production")]).toEqual([whole, stale]);
+});

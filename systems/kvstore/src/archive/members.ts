@@ -27,6 +27,8 @@ const addressOf = ({ host, port }: Endpoint): string => `${host}:${port}`;
 export class Members implements AsyncDisposable {
   /** The shards that were found without their data at some time. */
   readonly lostShards = new Set<number>();
+  /** Those of them whose log has been read again since they were last found so. */
+  readonly restoredShards = new Set<number>();
   readonly #seed: Seed;
   /** By address: those that answered the last time, with that answer. */
   readonly #known = new Map<string, Member>();
@@ -96,6 +98,7 @@ export class Members implements AsyncDisposable {
     if (primary) return primary;
     if (!hasLostData) throw this.unavailable(`Shard ${shard} has no primary that answers.`);
     this.lostShards.add(shard);
+    this.restoredShards.delete(shard);
     throw new BackupError(
       "refused",
       `Shard ${shard} has none of this store's data, so it is not backed up. If it has lost its disks, restore it: coracle restore kvstore --from agent --shard ${shard}`,

@@ -33,8 +33,6 @@ export class KvSource implements BackupSource {
   readonly #cursors = new Map<number, Cursor>();
   /** The members whose last base backup has failed. The next attempt takes another. */
   readonly #failed = new Set<string>();
-  /** The lost shards whose log has been read again. */
-  readonly #restored = new Set<number>();
   #store: string | undefined;
 
   constructor(seed: Seed) {
@@ -67,10 +65,10 @@ export class KvSource implements BackupSource {
   }
 
   async readLog(shard: number, after: LogPosition, signal: AbortSignal): Promise<LogBatch> {
-    const isBeingRestored = () => this.#members.lostShards.has(shard) && !this.#restored.has(shard);
+    const isBeingRestored = () => this.#members.lostShards.has(shard) && !this.#members.restoredShards.has(shard);
     try {
       const batch = await this.#readLog(shard, after, signal);
-      if (isBeingRestored()) this.#restored.add(shard);
+      if (isBeingRestored()) this.#members.restoredShards.add(shard);
       return batch;
     } catch (cause) {
       if (!isBackupError(cause, "log-gap")) throw cause;

@@ -49,7 +49,10 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
   firstLoad: {
     async isAwaited(signal) {
       using members = new Members(env);
-      const end = await members.ask((target) => requestJson<LogEnd>(target, { path: "/v1/log/end" }), signal);
+      const end = await members.ask(
+        (target) => requestJson<LogEnd>(target, { path: "/v1/log/end?before-restore" }),
+        signal,
+      );
       return end.revision === FIRST_REVISION;
     },
     async load(context, folder) {
