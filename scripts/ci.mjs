@@ -1,5 +1,6 @@
 // @ts-check
 /** The checks and tests of CI. `.ci/run` calls this once it has installed their programs and built the checkout. */
+import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { changedPaths, fingerprintOf, headCommit } from "./ci/changes.mjs";
 import { budgetOf, CORE, inTurn, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
@@ -20,6 +21,8 @@ const help = `.ci/run                    the check, the public vectors, npm test
 
 /** Starting Vitest once more for less than this is not worth it. */
 const MIN_ROUND_SECONDS = 30;
+/** npm passes its arguments to a shell as one string, of which Linux allows 128 KiB. */
+const MAX_FILES_PER_CALL = 1000;
 
 /** @type {(message: string) => never} */
 const refuse = (message) => {
@@ -59,6 +62,7 @@ const listed = await listLongTests();
 const unknown = (names.length > 0 ? names : CORE).filter((name) => !listed.some(({ path }) => path.includes(name)));
 if (unknown.length > 0) refuse(`No long test has ${unknown.join(" or ")} in its path.`);
 
+/** @type {import("./ci/report.mjs").Part[]} */
 const parts = [{ name: "install and build", seconds: elapsedSeconds(), hasPassed: true }];
 /** @type {import("./ci/records.mjs").Durations} */
 const measured = { steps: {}, files: {} };
@@ -70,38 +74,54 @@ const failed = [];
 const secondsOf = (step) => measured.steps[step] ?? durations.steps[step] ?? 0;
 const stepsSeconds = () => Object.keys(STEPS).reduce((sum, step) => sum + secondsOf(step), 0);
 
+// The commands get Ctrl-C too. This process stays until it has stored their results and cleaned up.
+process.on("SIGINT", () => process.exit(130));
+
 /**
- * A failure does not end the run, so that one run shows all failures.
+ * Resolves with the seconds if it has passed. A failure does not end the run, so that one run shows all failures.
  *
  * @param {string} name
- * @param {() => boolean} work
+ * @param {() => boolean | undefined} work
  */
-function runPart(name, work) {
+async function runPart(name, work) {
   console.log(`\n=== ${name}, after ${minutes(elapsedSeconds())}`);
   const before = elapsedSeconds();
   const hasPassed = work();
   const seconds = elapsedSeconds() - before;
+  // The work has blocked the event loop, so only now can a signal be handled.
+  await setTimeout(10);
   parts.push({ name, seconds, hasPassed });
   return hasPassed ? seconds : undefined;
 }
 
 /** @param {readonly TestFile[]} files */
-function runFiles(files) {
-  const paths = files.map(({ path }) => path);
+async function runFiles(files) {
+  for (let at = 0; at < files.length; at += MAX_FILES_PER_CALL)
+    await runPaths(files.slice(at, at + MAX_FILES_PER_CALL).map(({ path }) => path));
+}
+
+/** @param {readonly string[]} paths */
+async function runPaths(paths) {
   const fingerprints = new Map(paths.map((path) => [path, fingerprintOf(path)]));
-  const run = history.runs + 1;
-  runPart(`long tests: ${paths.length} of ${listed.length} files`, () => {
-    const { hasPassed, results } = runLongTests(paths);
-    const entries = [...fingerprints].map(([path, fingerprint]) => {
-      const result = results.get(path) ?? { seconds: 0, hasPassed: false };
-      started.add(path);
-      if (result.hasPassed) measured.files[path] = result.seconds;
-      else failed.push(path);
-      return [path, { run, fingerprint, ...result }];
-    });
+  /** @param {Iterable<[string, { seconds: number, hasPassed: boolean }]>} results */
+  const remember = (results) => {
+    const run = history.runs + 1;
+    const entries = [...results].map(([path, result]) => [
+      path,
+      { run, fingerprint: fingerprints.get(path), ...result },
+    ]);
     addToHistory(run, Object.fromEntries(entries));
+  };
+  await runPart(`long tests: ${paths.length} of ${listed.length} files`, () => {
+    const { hasPassed, results } = runLongTests(paths);
+    remember(results);
+    for (const [path, result] of results) if (result.hasPassed) measured.files[path] = result.seconds;
     return hasPassed && paths.every((path) => path in measured.files);
   });
+  for (const path of paths) started.add(path);
+  // This includes those whose process has crashed.
+  failed.push(...paths.filter((path) => !(path in measured.files)));
+  remember(failed.filter((path) => fingerprints.has(path)).map((path) => [path, { seconds: 0, hasPassed: false }]));
 }
 
 /** The files that the arguments name; undefined if the budget decides. */
@@ -117,7 +137,7 @@ function queueOfFiles() {
   return inTurn(describeTests(listed, { durations, history, changed, slowness }), headCommit());
 }
 
-function runWithinBudget() {
+async function runWithinBudget() {
   const budget = budgetOf(secondsOf("npm test"));
   let queue = queueOfFiles();
   console.log(
@@ -126,7 +146,7 @@ function runWithinBudget() {
   do {
     const round = nextRound(queue, budget - elapsedSeconds());
     if (round.length === 0) break;
-    runFiles(round);
+    await runFiles(round);
     queue = queue.filter(({ path }) => !started.has(path));
   } while (budget - elapsedSeconds() >= MIN_ROUND_SECONDS);
   console.log(`\n${listOf("NOT RUN, and first in the next runs (.ci/run --all runs them)", queue)}`);
@@ -149,12 +169,11 @@ if (options["dry-run"]) {
 if (names.length === 0 && part === 1) {
   measured.steps.build = elapsedSeconds();
   for (const [name, step] of Object.entries(STEPS)) {
-    const seconds = runPart(name, step);
+    const seconds = await runPart(name, step);
     if (seconds !== undefined) measured.steps[name] = seconds;
   }
 }
-if (!chosen) runWithinBudget();
-else if (chosen.length > 0) runFiles(chosen);
+await (chosen ? runFiles(chosen) : runWithinBudget());
 if (options.record) recordDurations(measured);
 
 const quickSeconds = measured.steps["npm test"];
@@ -162,4 +181,4 @@ const ratio = quickSeconds ? `, ${(elapsedSeconds() / quickSeconds).toFixed(1)} 
 console.log(`\n${tableOf(parts)}`);
 for (const path of failed) console.log(`FAILED ${path}`);
 console.log(`${started.size} of ${listed.length} long test files ran. In all: ${minutes(elapsedSeconds())}${ratio}.`);
-process.exitCode = parts.every(({ hasPassed }) => hasPassed) ? 0 : 1;
+process.exitCode = parts.some(({ hasPassed }) => hasPassed === false) ? 1 : 0;

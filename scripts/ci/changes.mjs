@@ -15,7 +15,11 @@ const DAY_SECONDS = 86_400;
  * @param {string[]} args
  */
 function git(...args) {
-  const { status, stdout } = spawnSync("git", args, { cwd: root, encoding: "utf8", maxBuffer: 1 << 26 });
+  const { status, stdout } = spawnSync("git", ["-c", "core.quotePath=false", ...args], {
+    cwd: root,
+    encoding: "utf8",
+    maxBuffer: 1 << 26,
+  });
   return status === 0 ? stdout.split("\n").filter(Boolean) : undefined;
 }
 

@@ -4,6 +4,7 @@ import { basename, dirname } from "node:path";
 import { secondsFor } from "./plan.mjs";
 
 /** @typedef {import("./plan.mjs").TestFile} TestFile */
+/** @typedef {{ name: string, seconds: number, hasPassed: boolean | undefined }} Part */
 
 /** @param {number} seconds */
 export const minutes = (seconds) => `${(seconds / 60).toFixed(1)} min`;
@@ -25,10 +26,12 @@ export function listOf(title, files) {
   return [`${title}: ${count}, about ${minutes(secondsFor(files))}`, ...lines].join("\n");
 }
 
-/** @param {readonly { name: string, seconds: number, hasPassed: boolean }[]} parts */
+/** @param {readonly Part[]} parts */
 export const tableOf = (parts) =>
-  parts
-    .map(
-      ({ name, seconds, hasPassed }) => `${hasPassed ? "passed" : "FAILED"} ${minutes(seconds).padStart(9)}  ${name}`,
-    )
-    .join("\n");
+  parts.map((part) => `${verdictOf(part).padEnd(7)} ${minutes(part.seconds).padStart(9)}  ${part.name}`).join("\n");
+
+/** @param {Part} part */
+function verdictOf({ hasPassed }) {
+  if (hasPassed === undefined) return "SKIPPED";
+  return hasPassed ? "passed" : "FAILED";
+}

@@ -1,5 +1,5 @@
 // @ts-check
-/** Runs the commands of CI. Each function returns whether its command has passed. */
+/** Runs the commands of CI. Each function returns whether its command has passed, or undefined if it was skipped. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,13 +21,13 @@ export const STEPS = {
  * @param {Record<string, string>} [variables]
  */
 function run(command, args, variables) {
-  const { status, signal } = spawnSync(command, args, {
-    cwd: root,
-    stdio: "inherit",
-    env: { ...process.env, ...variables },
-  });
-  if (signal === "SIGINT") process.exit(130);
-  return status === 0;
+  return (
+    spawnSync(command, args, {
+      cwd: root,
+      stdio: "inherit",
+      env: { ...process.env, ...variables },
+    }).status === 0
+  );
 }
 
 /**
@@ -46,7 +46,7 @@ function inTempFolder(work) {
 function runVectors() {
   if (!process.env.TEST_VECTORS) {
     console.error("SKIPPED: the public test vectors of Bitcoin and Ethereum. Set TEST_VECTORS to their folder.");
-    return true;
+    return undefined;
   }
   const folder = resolve(process.env.TEST_VECTORS);
   const missing = ["bitcoin-core", "ethereum-rpc", STATE_TESTS].filter((name) => !existsSync(join(folder, name)));

@@ -1,7 +1,6 @@
 // @ts-check
 /** Lists the long tests, with what the plan must know of each. */
 import { relative } from "node:path";
-import { createVitest } from "vitest/node";
 import { root } from "../build/workspaces.mjs";
 import { fingerprintOf, inputsOf } from "./changes.mjs";
 
@@ -16,6 +15,8 @@ const DEFAULT_SECONDS = 60;
  * @returns {Promise<Listed[]>}
  */
 export async function listLongTests() {
+  // Imported late, so that the help works before anything is installed.
+  const { createVitest } = await import("vitest/node");
   const vitest = await createVitest("test", { root, watch: false, project: ["simulation", "long:*"] });
   try {
     return (await vitest.globTestSpecifications()).map(({ moduleId, project }) => ({
