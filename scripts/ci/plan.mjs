@@ -17,15 +17,15 @@ import { createHash } from "node:crypto";
  * @property {boolean} isUrgent It is a simulation whose package has changed.
  */
 
-/** The tutorial, the drill, bad disks, the stores of all releases, and each other system from end to end. */
+/** kvstore has the tutorial, the drill and bad disks, and whitewater the backups. The last file has all five systems. */
 export const CORE = [
   "packages/cli/test/e2e/tutorial.test.ts",
   "packages/cli/test/e2e/drill.test.ts",
   "packages/cli/test/e2e/storage-faults.test.ts",
-  "packages/cli/test/e2e/whitewater.test.ts",
+  "packages/cli/test/e2e/backups.test.ts",
   "packages/cli/test/e2e/blockchain.test.ts",
-  "packages/cli/test/e2e/mezo.test.ts",
-  "packages/cli/test/e2e/mojave.test.ts",
+  "packages/cli/test/e2e/mezo-guide.test.ts",
+  "packages/cli/test/e2e/mojave-guide.test.ts",
   "scripts/test/released-data.long.test.ts",
 ];
 
