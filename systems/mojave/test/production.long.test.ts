@@ -51,8 +51,12 @@ it.runIf(kubectl)(
 async function calledMain(url: string): Promise<string> {
   const forward = async (request, response) => {
     const headers = { authorization: request.headers.authorization };
-    const answer = await fetch(url, { method: "POST", headers, body: await text(request) });
-    response.writeHead(answer.status).end((await answer.text()).replace('"chain":"regtest"', '"chain":"main"'));
+    const body = await text(request);
+    const answer = await fetch(url, { method: "POST", headers, body });
+    const reply = (await answer.text()).replace('"chain":"regtest"', '"chain":"main"');
+    // A node on mainnet that has no peers may be behind, so a sequencer would wait for it.
+    const isForPeers = body.includes("getconnectioncount");
+    response.writeHead(answer.status).end(isForPeers ? reply.replace('"result":0', '"result":8') : reply);
   };
   // A request may be under way when the programs are stopped.
   const proxy = createServer((request, response) => void forward(request, response).catch(() => response.destroy()));
