@@ -1,10 +1,12 @@
 /** Real logs on real files that are old, damaged or different, and entries that can't be applied. */
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DamageError, unpaced } from "@coracle/base/integrity";
+import { DamageError, damageIn, unpaced } from "@coracle/base/integrity";
 import { copyVolume, tempDir, until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { systemClock } from "../src/driver/clock.ts";
+import { emptyMeta } from "../src/driver/meta-file.ts";
+import { Storage } from "../src/driver/storage.ts";
 import type { GuardedLogOptions } from "../src/index.ts";
 import { FAST } from "./support/group.ts";
 import { GuardedGroup, type GuardedMember, STATE_FILE } from "./support/guarded.ts";
@@ -56,6 +58,17 @@ describe("volumes that are emptied under running members", () => {
     await group.write("four");
     await until(() => members[2].guard.quarantine.repairs === 1, "a repair");
     await group.holds(ALL);
+  });
+
+  it("a failed write of the meta file counts as damage if the log is gone", async () => {
+    await startGroup(1);
+    const dir = join(root, "other");
+    const storage = await Storage.open(dir, { maxCommandBytes: 1024, cacheBytes: 1024 }, () => {});
+    rmSync(dir, { recursive: true });
+    mkdirSync(join(dir, "meta.json"), { recursive: true });
+    const error = await storage.writeMeta(emptyMeta("id")).catch((error) => error);
+    await storage.close();
+    expect(damageIn(error)).toMatchObject({ problem: "the file is missing" });
   });
 
   it.each([1, 3])("a group of %i confirms no write if all are emptied", async (size) => {

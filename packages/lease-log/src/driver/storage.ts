@@ -188,7 +188,11 @@ export class Storage {
   }
 
   writeMeta(meta: Meta): Promise<void> {
-    return this.#withMetaFile(() => writeMeta(this.#metaPath, meta));
+    return this.#withMetaFile(() => writeMeta(this.#metaPath, meta)).catch((error: unknown) => {
+      // If the folder was deleted meanwhile, that is damage, which a repair mends.
+      const file = this.#wal.missingFile;
+      throw file === undefined ? error : corrupt({ file, problem: "the file is missing" });
+    });
   }
 
   /** Rejects with the damage that it finds. */
