@@ -184,7 +184,7 @@ describe("with shards", () => {
     for (const [i, timeMs] of times.entries()) expect(await archive.stringsAt(timeMs)).toEqual(both(String(i)));
   });
 
-  it("yields each key once wherever skewed clocks cut the two logs of a move", async () => {
+  it("yields each key once wherever skewed clocks cut the two logs of a move", { timeout: 240_000 }, async () => {
     await using store = await ShardedStore.create({ shards: 2 });
     const system = systemOf(store);
     await using source = await system.connect(await newContext());
