@@ -4,7 +4,8 @@ import { buffer, text } from "node:stream/consumers";
 import { hasS3Server, pathsOpenToOthers, type S3Server, startS3Server, tempDir } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { openDestination } from "../src/destination/open.ts";
-import type { Destination } from "../src/destination/types.ts";
+import { retrying } from "../src/destination/retries.ts";
+import type { Chunks, Destination } from "../src/destination/types.ts";
 
 const LARGE = randomBytes(17 << 20);
 
@@ -101,6 +102,48 @@ describe.skipIf(!hasS3Server)("a bucket", () => {
       code,
       message: expect.stringContaining(cause),
     });
+  });
+
+  it("with retries, an upload and a download go on where they were when the bucket went down", async () => {
+    using plain = await open();
+    const lines: string[] = [];
+    const destination = retrying(plain, (line) => {
+      lines.push(line);
+      s3.setFault("none");
+    });
+    async function* withOutage(content: Chunks) {
+      let sizeBytes = 0;
+      for await (const chunk of content) {
+        yield chunk;
+        if (sizeBytes < 1 << 20 && sizeBytes + chunk.length >= 1 << 20) s3.setFault("down");
+        sizeBytes += chunk.length;
+      }
+    }
+    await keysOf(destination);
+    await destination.put("a", withOutage(inChunks(LARGE)));
+    expect(lines.splice(0)).toContainEqual(expect.stringContaining("Trying again"));
+    expect((await buffer(withOutage(destination.get("a")))).equals(LARGE)).toBe(true);
+    expect(lines).not.toEqual([]);
+  });
+
+  it("retries end after their time, and don't begin for wrong credentials or a bucket that has never answered", async () => {
+    using plain = await open();
+    const lines: string[] = [];
+    const destination = plain.withRetries({ forMs: 300, log: (line) => lines.push(line) });
+    for (const fault of ["down", "denied"] as const) {
+      s3.setFault(fault);
+      await expect(keysOf(destination)).rejects.toThrow();
+    }
+    expect(lines).toEqual([]);
+    s3.setFault("down");
+    await expect(keysOf(destination)).rejects.toThrow("It was tried for 0.3 s");
+  });
+
+  it("completing an upload may take longer than any other request", async () => {
+    using destination = await open({ timeoutMs: 1400 });
+    s3.setFault("slow-completion");
+    await destination.put("a", inChunks(LARGE.subarray(0, 9 << 20)));
+    expect(await keysOf(destination)).toEqual(["a"]);
   });
 
   it("tells wrong credentials and an absent bucket from an empty one", async () => {

@@ -14,8 +14,11 @@ import { freePorts } from "./ports.ts";
 import { programIn } from "./programs.ts";
 import { until } from "./wait.ts";
 
-/** `paged`: two keys in each page of a list. `cut`: each download breaks after a MiB. */
-export type S3Fault = "none" | "down" | "hang" | "slow" | "full" | "denied" | "paged" | "cut";
+/**
+ * `paged`: two keys in each page of a list. `cut`: each download breaks after a MiB. `slow-completion`: only the last
+ * request of a multipart upload is slow.
+ */
+export type S3Fault = "none" | "down" | "hang" | "slow" | "full" | "denied" | "paged" | "cut" | "slow-completion";
 
 export interface S3Server extends AsyncDisposable {
   readonly pid: number;
@@ -126,7 +129,8 @@ async function relay(
   if (fault === "down") return response.destroy();
   if (fault === "denied") return refuse(403, "InvalidAccessKeyId");
   if (fault === "full" && method === "PUT") return refuse(507, "XMinioStorageFull");
-  if (fault === "slow") await delay(SLOW_MS);
+  const isCompletion = fault === "slow-completion" && method === "POST" && path?.includes("uploadId=");
+  if (fault === "slow" || isCompletion) await delay(SLOW_MS);
   const upstream = request({ host: HOST, port, method, path, headers });
   pipeline(incoming, upstream, () => {});
   const [answer] = (await once(upstream, "response")) as [IncomingMessage];

@@ -4,6 +4,7 @@ import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import { type BaseSummary, summarizeBase } from "../catalogue/listing.ts";
 import { loadCatalogue } from "../catalogue/load.ts";
 import type { Base, Catalogue } from "../catalogue/types.ts";
+import { retrying } from "../destination/retries.ts";
 import { BackupError, isBackupError, isDiverged } from "../errors.ts";
 import { nextTimeline, storeRoot } from "../format/names.ts";
 import type { ParentRecord } from "../format/records.ts";
@@ -100,7 +101,7 @@ async function withMembers<T>(
     system: system.name,
     location,
     source,
-    destination,
+    destination: retrying(destination, log),
     recipients,
     onUploaded,
     runtime: systemRuntime,

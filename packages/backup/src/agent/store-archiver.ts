@@ -48,11 +48,8 @@ export class StoreArchiver {
   /** `refresh` asks the members who they are, and calls `update` or `stop`. */
   constructor(context: AgentContext, catalogue: Catalogue, refresh: () => Promise<void>) {
     const { destination, runtime, retentionMs } = context;
-    const put: Destination["put"] = (key, ...rest) => {
-      if (LISTING_KEY.test(key)) this.#tentativeKeys?.push(key);
-      return destination.put(key, ...rest);
-    };
-    this.#context = { ...context, signal: this.#stopper.signal, destination: withPut(destination, put) };
+    const onPut = (key: string) => void (LISTING_KEY.test(key) && this.#tentativeKeys?.push(key));
+    this.#context = { ...context, signal: this.#stopper.signal, destination: watched(destination, onPut) };
     this.#startedAtMs = runtime.wallMs();
     this.#takeover = new Takeover(catalogue, this.#startedAtMs);
     this.#findings = findingsOf(catalogue, [], Infinity, this.#startedAtMs);
@@ -192,13 +189,17 @@ export class StoreArchiver {
   }
 }
 
-const withPut = (destination: Destination, put: Destination["put"]): Destination => ({
+const watched = (destination: Destination, onPut: (key: string) => void): Destination => ({
   url: destination.url,
   kind: destination.kind,
-  put,
+  put(key, content, signal) {
+    onPut(key);
+    return destination.put(key, content, signal);
+  },
   get: (key, signal) => destination.get(key, signal),
   list: (folder, options) => destination.list(folder, options),
   folders: (folder, signal) => destination.folders(folder, signal),
   delete: (keys, signal) => destination.delete(keys, signal),
+  withRetries: (policy) => watched(destination.withRetries?.(policy) ?? destination, onPut),
   [Symbol.dispose]: () => undefined,
 });

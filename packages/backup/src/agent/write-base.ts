@@ -3,18 +3,19 @@ import { packageVersion } from "@coracle/base/cli";
 import type { Base } from "../catalogue/types.ts";
 import type { Chunks } from "../destination/types.ts";
 import { encrypt } from "../encryption.ts";
-import { BackupError } from "../errors.ts";
+import { BackupError, isBackupError } from "../errors.ts";
 import { baseFolder, FILE_NAME, manifestKey } from "../format/names.ts";
 import { type BaseFile, decodeManifest, encodeRecord, type Manifest } from "../format/records.ts";
 import { collect } from "../prefetch.ts";
 import type { BaseFacts } from "../source.ts";
-import { HOUR_MS } from "../units.ts";
+import { HOUR_MS, MINUTE_MS } from "../units.ts";
 import { checkNotBehind } from "./claim.ts";
 import type { ShardContext } from "./context.ts";
 import { sleep, within } from "./runtime.ts";
 
 /** Long, because a system may copy and check all its data before it hands over the first byte. */
 const STALL_MS = HOUR_MS;
+const CLEAN_UP_MS = 30_000;
 const RETRIES = 5;
 const RETRY_MS = 1000;
 
@@ -65,19 +66,23 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
     };
   } catch (error) {
     // Retention sweeps up what this leaves.
-    if (keys.size > 0) await destination.delete([...keys], context.signal).catch(() => undefined);
+    if (keys.size > 0)
+      await within(context, CLEAN_UP_MS, (signal) => destination.delete([...keys], signal)).catch(() => undefined);
     throw error;
   }
 }
 
 /** A failover during the last steps should not cost the whole copy. */
 async function retried(context: ShardContext, step: () => Promise<void>): Promise<void> {
+  const { runtime } = context;
+  const startedAtMs = runtime.wallMs();
   for (let left = RETRIES; ; left--) {
     try {
       return await step();
     } catch (error) {
-      if (left > 0) await sleep(context, RETRY_MS);
-      if (left === 0 || context.signal.aborted) throw error;
+      const isHopeless = left === 0 || isBackupError(error, "denied") || runtime.wallMs() - startedAtMs > MINUTE_MS;
+      if (!isHopeless) await sleep(context, RETRY_MS);
+      if (isHopeless || context.signal.aborted) throw error;
     }
   }
 }

@@ -12,6 +12,7 @@ import {
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
   GetObjectCommand,
+  HeadObjectCommand,
   ListObjectsV2Command,
   type ListObjectsV2Output,
   PutObjectCommand,
@@ -21,28 +22,53 @@ import {
 import { BackupError, isBackupError } from "../errors.ts";
 import { explainBucketError } from "./bucket-errors.ts";
 import { type Part, partsOf } from "./parts.ts";
-import type { Chunks, Destination, DestinationOptions, ListOptions, StoredObject } from "./types.ts";
+import { Backoff, isPassing, statusOf } from "./retries.ts";
+import type { Chunks, Destination, DestinationOptions, ListOptions, RetryPolicy, StoredObject } from "./types.ts";
 import type { BucketAddress } from "./url.ts";
 
 /** Ends a request that trickles without ever being silent. */
 const MAX_REQUEST_MS = 300_000;
+/** Joining the parts of an upload can take minutes, and not every server sends filler meanwhile. */
+const MAX_COMPLETION_MS = 900_000;
 const PARALLEL_PARTS = 3;
 const PARALLEL_DELETES = 16;
 
 type Send<T> = (options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 
-export class BucketDestination implements Destination {
+interface Connection {
+  readonly address: BucketAddress;
+  readonly timeoutMs: number;
+  readonly client: S3Client;
+  /** The SDK has one limit of silence for all requests of a client. */
+  readonly completingClient: S3Client;
+  /** Until then, a mistyped endpoint is likelier than an outage, and nobody should wait minutes to hear of it. */
+  hasAnswered: boolean;
+}
+
+export function openBucket(address: BucketAddress, options: DestinationOptions): Destination {
+  const { env = process.env, timeoutMs = 10_000 } = options;
+  const clientWith = (socketTimeout: number) =>
+    createClient(address, env, { connectionTimeout: timeoutMs, socketTimeout });
+  const clients = { client: clientWith(timeoutMs), completingClient: clientWith(MAX_COMPLETION_MS) };
+  return new BucketDestination({ address, timeoutMs, ...clients, hasAnswered: false });
+}
+
+class BucketDestination implements Destination {
   readonly kind = "bucket";
   readonly url: string;
-  readonly #address: BucketAddress;
+  readonly #connection: Connection;
   readonly #client: S3Client;
-  readonly #timeoutMs: number;
+  readonly #retries: RetryPolicy | undefined;
 
-  constructor(address: BucketAddress, { env = process.env, timeoutMs = 10_000 }: DestinationOptions) {
-    this.url = address.url;
-    this.#address = address;
-    this.#timeoutMs = timeoutMs;
-    this.#client = createClient(address, env, timeoutMs);
+  constructor(connection: Connection, retries?: RetryPolicy) {
+    this.url = connection.address.url;
+    this.#connection = connection;
+    this.#client = connection.client;
+    this.#retries = retries;
+  }
+
+  withRetries(policy: RetryPolicy): Destination {
+    return new BucketDestination(this.#connection, policy);
   }
 
   async put(key: string, content: Uint8Array | Chunks, signal?: AbortSignal): Promise<void> {
@@ -65,9 +91,13 @@ export class BucketDestination implements Destination {
     const { UploadId } = await this.#request(key, signal, (options) => this.#client.send(create, options));
     const upload = { ...this.#objectAt(key), UploadId };
     const sent: Promise<CompletedPart>[] = [];
+    const failure = new AbortController();
+    const partSignal = AbortSignal.any([failure.signal, ...(signal ? [signal] : [])]);
+    let sizeBytes = 0;
     const start = ({ number: PartNumber, bytes }: Part): void => {
+      sizeBytes += bytes.length;
       const command = new UploadPartCommand({ ...upload, PartNumber, ...withMd5(bytes) });
-      const answer = this.#request(key, signal, (options) => this.#client.send(command, options));
+      const answer = this.#request(key, partSignal, (options) => this.#client.send(command, options));
       const part = answer.then(({ ETag }) => ({ PartNumber, ETag }));
       part.catch(() => {}); // It is awaited later.
       sent.push(part);
@@ -82,36 +112,51 @@ export class BucketDestination implements Destination {
         ...upload,
         MultipartUpload: { Parts: await Promise.all(sent) },
       });
-      await this.#request(key, signal, (options) => this.#client.send(complete, options));
+      await this.#complete(key, complete, sizeBytes, signal);
     } catch (error) {
+      // The other parts must not go on trying.
+      failure.abort();
       await Promise.allSettled(sent);
-      const abortSignal = AbortSignal.timeout(this.#timeoutMs);
+      const abortSignal = AbortSignal.timeout(this.#connection.timeoutMs);
       await this.#client.send(new AbortMultipartUploadCommand(upload), { abortSignal }).catch(() => {});
       throw error;
     }
   }
 
-  /** Resumes a download that breaks, as long as it gets further. Servers also hang up on a reader that is slow. */
+  /** If an answer is lost, the next attempt may find the upload gone, because it has become the object. */
+  async #complete(key: string, command: CompleteMultipartUploadCommand, sizeBytes: number, signal?: AbortSignal) {
+    const send: Send<unknown> = (options) =>
+      this.#connection.completingClient.send(command, options).catch(async (error: Error) => {
+        if (error.name !== "NoSuchUpload") throw error;
+        const stored = await this.#client.send(new HeadObjectCommand(this.#objectAt(key)), options);
+        if (stored.ContentLength !== sizeBytes) throw error;
+      });
+    await this.#request(key, signal, send, MAX_COMPLETION_MS);
+  }
+
+  /** Resumes a download that breaks at its offset. Servers also hang up on a reader that is slow. */
   async *get(key: string, signal?: AbortSignal): Chunks {
+    let backoff = this.#backoff(signal);
     for (let offset = 0; ; ) {
       const from = offset;
       const command = new GetObjectCommand({ ...this.#objectAt(key), ...(from > 0 && { Range: `bytes=${from}-` }) });
       const { Body } = await this.#request(key, signal, (options) => this.#client.send(command, options));
       try {
-        for await (const chunk of readBody(Body as Readable, this.#timeoutMs, signal)) {
+        for await (const chunk of readBody(Body as Readable, this.#connection.timeoutMs, signal)) {
           offset += chunk.length;
           yield chunk;
         }
         return;
       } catch (error) {
         signal?.throwIfAborted();
-        if (offset === from) throw explainBucketError(this.url, key, error);
+        if (offset > from) backoff = this.#backoff(signal);
+        else await this.#waitOrThrow(explainBucketError(this.url, key, error), backoff);
       }
     }
   }
 
   async *list(folder: string, { after, signal }: ListOptions = {}): AsyncIterable<StoredObject> {
-    const { prefix } = this.#address;
+    const { prefix } = this.#connection.address;
     for await (const { Contents = [] } of this.#pages(folder, after ? { StartAfter: prefix + after } : {}, signal))
       for (const { Key = "", Size = 0 } of Contents)
         if (!Key.endsWith("/")) yield { key: Key.slice(prefix.length), sizeBytes: Size };
@@ -156,23 +201,47 @@ export class BucketDestination implements Destination {
 
   [Symbol.dispose](): void {
     this.#client.destroy();
+    this.#connection.completingClient.destroy();
   }
 
   #objectAt(key: string): { readonly Bucket: string; readonly Key: string } {
-    return { Bucket: this.#address.bucket, Key: this.#address.prefix + key };
+    const { bucket, prefix } = this.#connection.address;
+    return { Bucket: bucket, Key: prefix + key };
   }
 
-  async #request<T>(key: string, signal: AbortSignal | undefined, send: Send<T>): Promise<T> {
+  #backoff(signal: AbortSignal | undefined): Backoff | undefined {
+    return this.#retries && new Backoff(this.#retries, signal);
+  }
+
+  async #waitOrThrow(error: unknown, backoff: Backoff | undefined): Promise<void> {
+    if (!backoff || !this.#connection.hasAnswered || !isPassing(error)) throw error;
+    await backoff.after(error);
+  }
+
+  async #request<T>(key: string, signal: AbortSignal | undefined, send: Send<T>, maxMs = MAX_REQUEST_MS): Promise<T> {
+    for (const backoff = this.#backoff(signal); ; ) {
+      try {
+        return await this.#attempt(key, signal, send, maxMs);
+      } catch (error) {
+        signal?.throwIfAborted();
+        await this.#waitOrThrow(error, backoff);
+      }
+    }
+  }
+
+  async #attempt<T>(key: string, signal: AbortSignal | undefined, send: Send<T>, maxMs: number): Promise<T> {
     signal?.throwIfAborted();
     if (signal) setMaxListeners(0, signal); // Parallel requests share it.
     const controller = new AbortController();
     const abort = (): void => controller.abort();
-    const timer = setTimeout(abort, MAX_REQUEST_MS);
+    const timer = setTimeout(abort, maxMs);
     signal?.addEventListener("abort", abort);
     try {
-      return await send({ abortSignal: controller.signal });
+      const answer = await send({ abortSignal: controller.signal });
+      this.#connection.hasAnswered = true;
+      return answer;
     } catch (error) {
-      signal?.throwIfAborted();
+      this.#connection.hasAnswered ||= statusOf(error) !== undefined;
       throw explainBucketError(this.url, key, error);
     } finally {
       clearTimeout(timer);
@@ -200,7 +269,11 @@ async function* readBody(body: Readable, timeoutMs: number, signal?: AbortSignal
   }
 }
 
-function createClient(address: BucketAddress, env: NodeJS.ProcessEnv, timeoutMs: number): S3Client {
+function createClient(
+  address: BucketAddress,
+  env: NodeJS.ProcessEnv,
+  timeouts: { readonly connectionTimeout: number; readonly socketTimeout: number },
+): S3Client {
   // A Secret that was made from a file often ends with a newline.
   const variable = (name: string): string | undefined => env[`AWS_${name}`]?.trim() || undefined;
   const accessKeyId = variable("ACCESS_KEY_ID");
@@ -221,6 +294,6 @@ function createClient(address: BucketAddress, env: NodeJS.ProcessEnv, timeoutMs:
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     expectContinueHeader: false,
-    requestHandler: { connectionTimeout: timeoutMs, socketTimeout: timeoutMs },
+    requestHandler: timeouts,
   });
 }

@@ -65,6 +65,7 @@ function partOf(root: Destination, system: string, name: string): Destination {
           urls.push(urlOf(root, other));
       return urls;
     },
+    withRetries: (policy) => partOf(root.withRetries?.(policy) ?? root, system, name),
     [Symbol.dispose]: () => root[Symbol.dispose](),
   };
 }

@@ -7,6 +7,6 @@ export async function openDestination(url: string, options: DestinationOptions =
   const address = parseDestination(url);
   if (address.kind === "folder") return new FolderDestination(address);
   // The AWS SDK is large, so only users of a bucket load it.
-  const { BucketDestination } = await import("./bucket.ts");
-  return new BucketDestination(address, options);
+  const { openBucket } = await import("./bucket.ts");
+  return openBucket(address, options);
 }

@@ -27,6 +27,14 @@ export interface Destination extends Disposable {
   delete(keys: readonly string[], signal?: AbortSignal): Promise<void>;
   /** The URLs of the backups that other installations of the system have in the same folder or bucket. */
   neighbours?(signal?: AbortSignal): Promise<readonly string[]>;
+  /** The same destination, but it repeats requests that fail for a passing reason. It ends with this one. */
+  withRetries?(policy: RetryPolicy): Destination;
+}
+
+export interface RetryPolicy {
+  /** How long one request may go on failing. A download that gets further begins this time anew. */
+  readonly forMs: number;
+  readonly log: (line: string) => void;
 }
 
 export interface ListOptions {

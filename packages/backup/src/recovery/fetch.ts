@@ -5,6 +5,7 @@ import { type Route, routesOf } from "../catalogue/coverage.ts";
 import { type Access, loadCatalogues, noBackupsText } from "../catalogue/load.ts";
 import { checkNothingNewer, type Plan, planRecovery } from "../catalogue/plan.ts";
 import type { Catalogue } from "../catalogue/types.ts";
+import { retrying } from "../destination/retries.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
@@ -99,8 +100,9 @@ export async function rebuild(
  */
 export async function fetchBackup(
   system: BackupSystem,
-  options: ArchiveOptions & { readonly folder: string },
+  given: ArchiveOptions & { readonly folder: string },
 ): Promise<FetchResult> {
+  const options = { ...given, destination: retrying(given.destination, given.log) };
   const recovery = await prepareRecovery(system, options);
   const { plan, access } = recovery;
   const warnings = [...plan.warnings, ...(await findUnlistedBases(plan, options))];

@@ -5,6 +5,7 @@ import { runningStoreOf } from "../catalogue/choose.ts";
 import { hasLog, holesAfter, type Route, routesOf } from "../catalogue/coverage.ts";
 import { loadCatalogues } from "../catalogue/load.ts";
 import type { Base } from "../catalogue/types.ts";
+import { retrying } from "../destination/retries.ts";
 import { BackupError, isBackupError } from "../errors.ts";
 import { trialKey } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
@@ -39,7 +40,8 @@ export interface VerifyOptions extends ArchiveOptions {
  * Restores into scratch folders, and compares digests: each shard's base backup with its record, and the base before it
  * plus the log with the same record. Then it rebuilds the target. It rejects if it can't tell, as without the key.
  */
-export async function verifyBackups(system: BackupSystem, options: VerifyOptions): Promise<VerifyResult> {
+export async function verifyBackups(system: BackupSystem, given: VerifyOptions): Promise<VerifyResult> {
+  const options = { ...given, destination: retrying(given.destination, given.log) };
   const catalogues = await loadCatalogues(options, system.name);
   const running = runningStoreOf(catalogues, options);
   // Nothing is replaced, so the running store need not be weighed against others.
