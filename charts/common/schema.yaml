@@ -22,4 +22,5 @@ containerSecurityContext:
       [allowPrivilegeEscalation, appArmorProfile, capabilities, privileged, procMount, readOnlyRootFilesystem,
        runAsGroup, runAsNonRoot, runAsUser, seLinuxOptions, seccompProfile]
 backup.url: { type: string, pattern: "^$|^(s3|file)://" }
+backup.interval: { type: string, pattern: "^$|^([1-9][0-9]{2,3}ms|[1-9](\\.[0-9]+)?s|0\\.[1-9][0-9]*s|10s)$" }
 backup.resources: resources

@@ -65,6 +65,8 @@ backup:
   # When base backups are taken, such as "0 3 * * *" (UTC), and how far back a restore can go, such as 7d.
   schedule: ""
   retention: ""
+  # How often the log of kvstore or whitewater is archived, from 100ms to 10s. Default: 1s.
+  interval: ""
   # age public keys to encrypt for.
   recipients: []
   # When a CronJob makes a trial restore (UTC). For encrypted backups, name a Secret whose `key` is the private key.

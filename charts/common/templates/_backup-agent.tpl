@@ -15,7 +15,7 @@ ones are lists as YAML text. Without `rules` for its Role, it gets no token for 
 {{- $trialName := include "common.name" (list $root $trial) }}
 {{- $metadata := dict "root" $root "name" $agent "app" $agent }}
 {{- $settings := dict "BACKUP_URL" $backup.url }}
-{{- range $key, $value := dict "BACKUP_SCHEDULE" $backup.schedule "BACKUP_TRIAL_SCHEDULE" $backup.trialSchedule "BACKUP_RETENTION" $backup.retention "BACKUP_RECIPIENTS" (join "," $backup.recipients) }}
+{{- range $key, $value := dict "BACKUP_SCHEDULE" $backup.schedule "BACKUP_INTERVAL" $backup.interval "BACKUP_TRIAL_SCHEDULE" $backup.trialSchedule "BACKUP_RETENTION" $backup.retention "BACKUP_RECIPIENTS" (join "," $backup.recipients) }}
   {{- with $value }}{{ $_ := set $settings $key . }}{{ end }}
 {{- end }}
 {{- /* `coracle down` spares the claim that this annotation names. */}}

@@ -22,7 +22,7 @@ export { type ArchiveOptions, type FetchResult, fetchBackup } from "./recovery/f
 export { type RestoreBackupOptions, type RestoreResult, restoreBackup } from "./recovery/restore.ts";
 export { unpackBackup } from "./recovery/stream.ts";
 export { type VerifyCheck, type VerifyOptions, type VerifyResult, verifyBackups } from "./recovery/verify.ts";
-export { checkEncryption, checkSchedule, parseRetention, parseTime } from "./settings.ts";
+export { checkEncryption, checkSchedule, parseInterval, parseRetention, parseTime } from "./settings.ts";
 export type {
   BackupSource,
   BackupSystem,

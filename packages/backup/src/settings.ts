@@ -9,6 +9,9 @@ import { DAY_MS, formatTime } from "./units.ts";
 
 const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d)?$/;
 const SAMPLED_RUNS = 200;
+const MIN_INTERVAL_MS = 100;
+/** With more, a living agent could be silent for so long that another takes it for dead. */
+const MAX_INTERVAL_MS = 10_000;
 
 /** Parses RFC 3339 into milliseconds since 1970. */
 export function parseTime(text: string): number {
@@ -38,6 +41,13 @@ export function parseRetention(text: string): number {
     );
   if (windowMs >= 1000) return windowMs;
   throw new BackupError("bad-setting", `The retention "${text}" is not a duration such as 7d or 36h.`);
+}
+
+/** Parses how often the log is archived, such as `5s`, into milliseconds. */
+export function parseInterval(text: string): number {
+  const intervalMs = parseDurationMs(text.trim()) ?? Number.NaN;
+  if (intervalMs >= MIN_INTERVAL_MS && intervalMs <= MAX_INTERVAL_MS) return Math.round(intervalMs);
+  throw new BackupError("bad-setting", `The backup interval "${text}" is not a duration from 100ms to 10s.`);
 }
 
 export interface Schedule {

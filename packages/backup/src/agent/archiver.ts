@@ -7,7 +7,7 @@ import { describeSource, type Sighting } from "./context.ts";
 import { FinalLogs } from "./final-logs.ts";
 import { sleep, within } from "./runtime.ts";
 import type { AgentStatus } from "./status.ts";
-import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { type AgentContext, createStopper, pollMsOf, repeat, tracked } from "./steps.ts";
 import { StoreArchiver } from "./store-archiver.ts";
 
 const FLUSH_POLL_MS = 50;
@@ -36,7 +36,7 @@ export class Archiver {
     this.#startedAtMs = context.runtime.wallMs();
     this.#finalLogs = new FinalLogs({ ...context, signal }, (shard) => this.#current?.tipOf(shard));
     this.#context = { ...context, signal, source: this.#finalLogs.source };
-    const everyMs = context.source.readLog ? context.intervalMs : MINUTE_MS;
+    const everyMs = context.source.readLog ? pollMsOf(context) : MINUTE_MS;
     this.#tasks = repeat(this.#context, { everyMs, maxRetryMs: Math.min(everyMs, 10_000) }, async () => {
       // While the store is written, each segment has asked already.
       if (Math.abs(context.runtime.wallMs() - this.#refreshedAtMs) >= 0.9 * everyMs) await this.#refresh();

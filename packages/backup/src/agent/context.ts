@@ -12,6 +12,8 @@ export interface ArchiveContext {
   readonly recipients: readonly string[];
   readonly runtime: Runtime;
   readonly signal: AbortSignal;
+  /** Smaller sizes, with which a simulation reaches every case in a short time. */
+  readonly limits?: { readonly segmentsPerMerge?: number };
   onUploaded(sizeBytes: number): void;
 }
 

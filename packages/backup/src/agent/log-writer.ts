@@ -1,11 +1,21 @@
 import type { Branch } from "../catalogue/types.ts";
 import { BackupError } from "../errors.ts";
-import { catalogueFolder, eventsKey, HAS_DATA, type Span, segmentName, spanFolder, spanKey } from "../format/names.ts";
+import {
+  catalogueFolder,
+  eventsKey,
+  HAS_DATA,
+  mergedFolder,
+  type Span,
+  segmentName,
+  spanFolder,
+  spanKey,
+} from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
 import { encodeRecord } from "../format/records.ts";
-import { ENTRY_HEADER_BYTES, encodeSegment } from "../format/segment.ts";
+import { ENTRY_HEADER_BYTES, encodeEntries, encodeSegment } from "../format/segment.ts";
 import type { LogBatch, Position } from "../source.ts";
 import { type ShardContext, SOURCE_TIMEOUT_MS } from "./context.ts";
+import { SegmentMerger } from "./merge.ts";
 import { within } from "./runtime.ts";
 import { nextSegment, splitByEpoch } from "./segments.ts";
 
@@ -19,6 +29,7 @@ export class LogWriter {
   readonly #id: string;
   /** A write that fails may still arrive, so it is repeated with the same bytes before anything else is read. */
   readonly #pending: { readonly key: string; readonly bytes: Uint8Array; readonly branch?: Branch }[] = [];
+  readonly #merger: SegmentMerger;
   #branch: Branch;
   #hasMarkedData = false;
   #storedBytes = 0;
@@ -26,6 +37,7 @@ export class LogWriter {
   constructor(context: ShardContext, branch: Branch) {
     this.#context = context;
     this.#id = context.runtime.newId();
+    this.#merger = new SegmentMerger(context.limits?.segmentsPerMerge);
     this.#branch = branch;
   }
 
@@ -78,7 +90,8 @@ export class LogWriter {
     for (const part of splitByEpoch(batch)) {
       const { span, name, branch } = nextSegment(previous, this.#id, part);
       const key = spanFolder(root, span) + segmentName(name);
-      const bytes = await encodeSegment(key, part.entries, recipients);
+      const body = encodeEntries(part.entries);
+      const bytes = await encodeSegment(key, body, recipients);
       if (name.number === 0) this.#pending.push({ key: spanKey(root, span), bytes: noBytes });
       if (part.events.length > 0) {
         const events = part.events
@@ -92,6 +105,10 @@ export class LogWriter {
       }
       this.#pending.push({ key, bytes, branch });
       previous = branch;
+      const merged = this.#merger.add(name, body);
+      if (!merged) continue;
+      const mergedKey = mergedFolder(root, span) + segmentName(merged.name);
+      this.#pending.push({ key: mergedKey, bytes: await encodeSegment(mergedKey, merged.body, recipients) });
     }
     await this.#storePending();
   }
@@ -114,7 +131,7 @@ export class LogWriter {
       await this.#context.destination.put(key, bytes, this.#context.signal);
       this.#pending.shift();
       this.#branch = branch ?? this.#branch;
-      this.#storedBytes += bytes.length;
+      if (branch) this.#storedBytes += bytes.length;
       this.#context.onUploaded(bytes.length);
     }
   }

@@ -5,9 +5,12 @@ import type { Branch, Catalogue, Tip } from "../catalogue/types.ts";
 import type { SegmentName, Span } from "../format/names.ts";
 import type { LogBatch, LogEntry, Position } from "../source.ts";
 
-/** One page of S3's listing. */
-const MAX_SPAN_SEGMENTS = 1000;
+/** With their ten merged segments, they fill one page of S3's listing. */
+const MAX_SPAN_SEGMENTS = 990;
 const MAX_HEARTBEAT_MS = 30_000;
+const IDLE_AFTER_MS = 60_000;
+/** Well below the lag between shards at which a restore asks which moment is meant. */
+const IDLE_HEARTBEAT_MS = 5000;
 
 export interface NextSegment {
   readonly span: Span;
@@ -39,11 +42,19 @@ export function resumePoint(catalogue: Catalogue, shard: number): Branch | undef
 }
 
 /**
- * A moment is restorable only if every shard's log is known to be complete up to it. So an idle shard keeps step while
- * any other is written. After the store's last write, the pauses double up to half a minute.
+ * A moment is restorable only if every shard's log is known to be complete up to it. So a shard without entries keeps step
+ * while any other is written: exactly for a minute, and then every five seconds. After the store's last write, the pauses
+ * double up to half a minute.
  */
-export const isHeartbeatDue = ({ untilMs }: Tip, completeAtMs: number, storeWrittenMs: number): boolean =>
-  completeAtMs - untilMs >= Math.min(MAX_HEARTBEAT_MS, untilMs - storeWrittenMs);
+export function isHeartbeatDue(
+  { untilMs }: Tip,
+  completeAtMs: number,
+  storeWrittenMs: number,
+  idleSinceMs: number,
+): boolean {
+  const minMs = completeAtMs - idleSinceMs > IDLE_AFTER_MS ? IDLE_HEARTBEAT_MS : 0;
+  return completeAtMs - untilMs >= Math.max(minMs, Math.min(MAX_HEARTBEAT_MS, untilMs - storeWrittenMs));
+}
 
 export function splitByEpoch(batch: LogBatch): LogBatch[] {
   const { entries, events } = batch;

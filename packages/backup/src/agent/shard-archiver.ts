@@ -5,6 +5,7 @@ import { holesAfter, newestMoment, sizeOf } from "../catalogue/coverage.ts";
 import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import type { TimeRange } from "../catalogue/ranges.ts";
 import type { Base, Catalogue, Tip } from "../catalogue/types.ts";
+import { retrying } from "../destination/retries.ts";
 import { isBackupError, isDiverged } from "../errors.ts";
 import { type Gap, gapKey, manifestKey, nextTimeline, spanId, spanKey } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
@@ -15,7 +16,7 @@ import { LogWriter } from "./log-writer.ts";
 import { within } from "./runtime.ts";
 import { emptyBranch, isHeartbeatDue, type LogStart, resumePoint } from "./segments.ts";
 import type { ShardStatus } from "./status.ts";
-import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { type AgentContext, createStopper, pollMsOf, repeat, tracked } from "./steps.ts";
 import { writeBase } from "./write-base.ts";
 
 /** A clock that goes back by more ends the timeline, since times would no longer tell its moments apart. */
@@ -43,6 +44,7 @@ export class ShardArchiver {
   readonly #stopper = createStopper();
   readonly #serially = createSerialQueue();
   readonly #loops: Promise<void>[] = [];
+  readonly #startedAtMs: number;
   #timeline: string;
   #writer: LogWriter | undefined;
   /** Those of this timeline, oldest first. */
@@ -62,6 +64,7 @@ export class ShardArchiver {
     const branch = isNew ? undefined : resumePoint(catalogue, shard);
     const lastBase = catalogue.bases.findLast((base) => base.shard === shard);
     this.#context = { ...context, signal: this.#stopper.signal };
+    this.#startedAtMs = runtime.wallMs();
     this.#timeline = branch?.timeline ?? nextTimeline(lastBase?.timeline, runtime.newId());
     this.#writer = branch && source.readLog && new LogWriter(this.#context, branch);
     this.#bases = this.#usableBases(catalogue);
@@ -70,7 +73,7 @@ export class ShardArchiver {
     this.#lastBase = isNew ? undefined : lastBase?.facts;
     if (source.readLog) this.#loops.push(repeat(this.#context, { everyMs: intervalMs }, () => this.archiveLog()));
     const takeBase = () => tracked(this.#context, "base", () => this.#takeBaseIfDue());
-    this.#loops.push(repeat(this.#context, { everyMs: intervalMs, maxRetryMs: 5 * MINUTE_MS }, takeBase));
+    this.#loops.push(repeat(this.#context, { everyMs: pollMsOf(context), maxRetryMs: 5 * MINUTE_MS }, takeBase));
   }
 
   get tip(): Tip | undefined {
@@ -194,7 +197,8 @@ export class ShardArchiver {
   #isWorthStoring({ branch: { tip } }: LogWriter, { entries, completeAtMs = 0 }: LogBatch, isUrgent: boolean): boolean {
     if (entries.length > 0) return true;
     if (completeAtMs <= tip.untilMs) return false;
-    return isUrgent || isHeartbeatDue(tip, completeAtMs, this.#context.storeWrittenMs());
+    const idleSinceMs = Math.max(tip.writtenMs, this.#startedAtMs);
+    return isUrgent || isHeartbeatDue(tip, completeAtMs, this.#context.storeWrittenMs(), idleSinceMs);
   }
 
   async #startLog(): Promise<void> {
@@ -268,7 +272,9 @@ export class ShardArchiver {
     const [writer, logBytes] = [this.#writer, this.#writer?.storedBytes ?? 0];
     this.#isTakingBase = true;
     const previous = this.#isRestored ? undefined : this.#lastBase;
-    const base = await writeBase(this.#context, this.#timeline, { previous })
+    // The other steps are short, so they fail at once, which the status shows, and are repeated whole.
+    const destination = retrying(this.#context.destination, (reason) => logger.warn("a request failed", { reason }));
+    const base = await writeBase({ ...this.#context, destination }, this.#timeline, { previous })
       .catch((error: unknown) => {
         // With a log, a copy may only have met a failover. Reading the log tells.
         if (!isDiverged(error) || source.readLog) throw error;

@@ -23,6 +23,9 @@ interface Pace {
   readonly maxRetryMs?: number;
 }
 
+/** A longer interval saves requests to the destination. Watching the members costs none, and must not become slower. */
+export const pollMsOf = ({ intervalMs }: Pick<AgentContext, "intervalMs">): number => Math.min(intervalMs, 1000);
+
 export async function tracked<T>(context: AgentContext, operation: AgentOperation, step: () => Promise<T>): Promise<T> {
   const { tally, shard, signal, runtime } = context;
   try {

@@ -7,6 +7,7 @@ import {
   catalogueFolder,
   HAS_DATA,
   manifestKey,
+  mergedFolder,
   parseBaseName,
   parseGap,
   parseHole,
@@ -151,8 +152,13 @@ async function loadBases(
   };
 }
 
-export async function listSegments({ destination, signal }: Access, root: string, span: Span): Promise<Segment[]> {
-  const folder = spanFolder(root, span);
+export const listSegments = (access: Access, root: string, span: Span): Promise<Segment[]> =>
+  segmentsIn(access, spanFolder(root, span), span);
+
+export const listMergedSegments = (access: Access, root: string, span: Span): Promise<Segment[]> =>
+  segmentsIn(access, mergedFolder(root, span), span);
+
+async function segmentsIn({ destination, signal }: Access, folder: string, span: Span): Promise<Segment[]> {
   return (await collect(destination.list(folder, { signal }))).flatMap((object) => {
     const name = parseSegmentName(object.key.slice(folder.length));
     return name ? { ...name, ...object, epoch: span.epoch } : [];

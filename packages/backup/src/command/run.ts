@@ -29,7 +29,9 @@ export async function runBackupsCommand(
     .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) });
   program
     .command("agent")
-    .description("archive to $BACKUP_URL, with $BACKUP_SCHEDULE, $BACKUP_RETENTION and $BACKUP_RECIPIENTS")
+    .description(
+      "archive to $BACKUP_URL, with $BACKUP_SCHEDULE, $BACKUP_INTERVAL, $BACKUP_RETENTION and $BACKUP_RECIPIENTS",
+    )
     .action(() => serveAgent(system, env));
   for (const [name, subcommand] of Object.entries(subcommands)) {
     const command = program.command(name).description(subcommand.help);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { createLogger, runPod, serveHealth } from "@coracle/pod";
 import { startAgent } from "../agent/start.ts";
 import { locationOf } from "../location.ts";
-import { parseRetention } from "../settings.ts";
+import { parseInterval, parseRetention } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf, recipientsOf } from "./inputs.ts";
 import { startFromBackup } from "./start-from.ts";
@@ -20,6 +20,7 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     trialSchedule: env.BACKUP_TRIAL_SCHEDULE?.trim() || undefined,
     location: locationOf(system, env),
     retentionMs: env.BACKUP_RETENTION?.trim() ? parseRetention(env.BACKUP_RETENTION) : undefined,
+    intervalMs: env.BACKUP_INTERVAL?.trim() ? parseInterval(env.BACKUP_INTERVAL) : undefined,
     scratch: env.BACKUP_SCRATCH ? join(env.BACKUP_SCRATCH, `${system.name}-backup-agent`) : undefined,
   };
   using destination = await destinationOf(system.name, env);

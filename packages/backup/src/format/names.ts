@@ -3,7 +3,7 @@
  *
  * - `catalogue/`: the manifests of base backups, the store's owner and parents, and empty objects whose names record
  *   spans, gaps, sets of shards, lost objects and trial restores
- * - `bases/BASE/FILE`, `log/SPAN/SEGMENT`, `events/EVENTS`
+ * - `bases/BASE/FILE`, `log/SPAN/SEGMENT`, `log/SPAN/merged/SEGMENT`, `events/EVENTS`
  *
  * Names hold all that planning needs, so it takes few requests and no key. Parsers return undefined for a foreign name.
  */
@@ -120,6 +120,7 @@ export const manifestKey = (root: string, base: BaseName): string => `${catalogu
 export const baseFolder = (root: string, base: BaseName): string => `${root}bases/${baseName(base)}/`;
 export const spanKey = (root: string, span: Span): string => `${catalogueFolder(root)}${spanName(span)}.span`;
 export const spanFolder = (root: string, span: Span): string => `${root}log/${spanName(span)}/`;
+export const mergedFolder = (root: string, span: Span): string => `${spanFolder(root, span)}merged/`;
 export const spanId = ({ writer, number }: SpanId): string => `${writer}-${number}`;
 export const eventsFolder = (root: string): string => `${root}events/`;
 

@@ -63,8 +63,37 @@ describe("the log", () => {
     await world.run(2 * MINUTE_MS);
     expect(world.objects.size - before).toBe(2 * 2 * 2);
     await world.write("a", 1);
-    await world.run(1000);
+    await world.run(5000);
     expect(await world.restore()).toBe("|a");
+    const idleObjects = world.keys(/log\/shard-0/).length;
+    await world.write("b".repeat(50), 1);
+    expect(world.keys(/log\/shard-0/).length - idleObjects).toBe(10);
+    expect(world.now() - (await world.listing()).restorableAtMs).toBeLessThanOrEqual(6000);
+  });
+
+  test("a longer interval takes fewer objects, and a stop still archives the rest", async () => {
+    const world = new World();
+    const agent = world.start({ intervalMs: 10_000 });
+    await world.write("x".repeat(35));
+    expect(world.keys(/\.log$/)).toHaveLength(4);
+    await agent.stop();
+    expect(await world.restore()).toHaveLength(35);
+  });
+
+  test("a restore reads merged segments up to its moment, and single ones if one is damaged", async () => {
+    const world = new World();
+    world.start();
+    const toTimeMs = await world.write("a".repeat(250));
+    await world.write("b".repeat(60));
+    let reads = 0;
+    const destination = memoryDestination(world.objects, async (request, run) => {
+      if (/^get .*\.log$/.test(request)) reads++;
+      return run();
+    });
+    expect(await world.restore({ destination, toTimeMs })).toBe("a".repeat(250));
+    expect(reads).toBeLessThan(60);
+    world.objects.get(world.keys(/merged/)[1]).fill(0, 50, 60);
+    expect(await world.restore()).toBe("a".repeat(250) + "b".repeat(60));
   });
 
   test("a member that never answers is given up on", async () => {
@@ -128,7 +157,7 @@ describe("the log", () => {
     };
     world.start();
     await world.write("y");
-    expect(world.keys(/-1000\.span$/)).toHaveLength(2);
+    expect(world.keys(/-990\.span$/)).toHaveLength(2);
     expect(new Set(requests.filter((request) => /^(list|get) .*\/log\//.test(request))).size).toBeLessThanOrEqual(
       world.keys(/\.span$/).length,
     );

@@ -9,7 +9,7 @@ import { checkSchedule, listBackups, parseRetention, parseTime, unpackBackup } f
 import { isBackupError } from "../../src/errors.ts";
 import { checksum, chunksOf } from "../../src/format/objects.ts";
 import { decodeManifest, encodeRecord } from "../../src/format/records.ts";
-import { decodeSegment, encodeSegment } from "../../src/format/segment.ts";
+import { decodeSegment, encodeEntries, encodeSegment } from "../../src/format/segment.ts";
 import { packBackup } from "../../src/recovery/stream.ts";
 import { parseSchedule } from "../../src/settings.ts";
 import { DAY_MS, HOUR_MS } from "../../src/units.ts";
@@ -37,7 +37,7 @@ describe("segments", () => {
           timeMs,
           data: Buffer.from(data),
         }));
-        const bytes = await encodeSegment("key", entries, []);
+        const bytes = await encodeSegment("key", encodeEntries(entries), []);
         expect(await decodeSegment(segment(entries.length), bytes, [])).toEqual(entries);
         await expect(decodeSegment(segment(entries.length), mutate(bytes), [])).rejects.toEqual(damaged);
       }),

@@ -16,6 +16,7 @@ import { every, HOME, World } from "./world.ts";
 const FAILED_SEEDS = [10, 36];
 const STEPS = 300;
 const RETENTION_MS = 40_000;
+const LIMITS = { segmentsPerMerge: 3 };
 const AWAY = { ...HOME, namespace: "rehearsal" };
 
 /** A shard, and the logs that it had before it lost entries. */
@@ -96,11 +97,11 @@ class Simulation {
     const { ranges, bases } = await world.listing(store);
     expect(this.#agents[0].status()).toMatchObject({ state: "ok" });
     expect(this.#agents[0].status().restorableAtMs).toBeLessThanOrEqual(ranges.at(-1).toMs);
-    expect(world.now() - ranges.at(-1).toMs).toBeLessThan(3000);
+    expect(world.now() - ranges.at(-1).toMs).toBeLessThan(8000);
     expect(world.now() - ranges.at(-1).fromMs).toBeGreaterThanOrEqual(RETENTION_MS);
     expect(bases.filter(({ shard }) => shard === 0).length).toBeLessThan(9);
     const present = [...world.store.shards.values()].map(({ log }) => valuesOf(log).join(""));
-    await world.run(3000);
+    await world.run(8000);
     expect(await world.restore({ store })).toBe(present.join("|"));
   }
 
@@ -140,7 +141,7 @@ class Simulation {
 
   #startAgent() {
     const source = this.world.store.source(this.#features);
-    this.#agents.push(this.world.start({ source, schedule: every(20_000), retentionMs: RETENTION_MS }));
+    this.#agents.push(this.world.start({ source, schedule: every(20_000), retentionMs: RETENTION_MS, limits: LIMITS }));
   }
 
   #fork(number: number, length: number) {

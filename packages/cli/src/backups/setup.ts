@@ -11,6 +11,7 @@ import {
   mayBeArchivePart,
   openDestination,
   parseDestination,
+  parseInterval,
   parseRecipients,
   parseRetention,
 } from "@coracle/backup/archive";
@@ -25,6 +26,7 @@ export interface SetupFlags {
   readonly backupTo?: string;
   readonly backupKey?: string;
   readonly backupSchedule?: string;
+  readonly backupInterval?: string;
   readonly backupRetention?: string;
   readonly backupClaim?: string;
   readonly backupTrial?: string;
@@ -52,9 +54,10 @@ const LOOPBACK_ENDPOINT = /(?<=[?&]endpoint=https?(?::\/\/|%3A%2F%2F))(?:127\.0\
 const refusal = (reason: string): CliError => usageError(`${reason} Nothing was changed.`);
 
 export async function checkSetup(system: System, flags: SetupFlags, facts: SetupFacts): Promise<Setup> {
-  const { backupTo, backupKey, backupSchedule, backupRetention, backupClaim, backupTrial } = flags;
+  const { backupTo, backupKey, backupSchedule, backupInterval, backupRetention, backupClaim, backupTrial } = flags;
   if (backupTrial !== undefined && backupTrial !== "off") checkSchedule(backupTrial);
   if (backupSchedule !== undefined) checkSchedule(backupSchedule);
+  if (backupInterval !== undefined) parseInterval(backupInterval);
   if (backupRetention !== undefined) parseRetention(backupRetention);
   if (backupClaim !== undefined && (backupTo === undefined || parseDestination(backupTo).kind !== "folder"))
     throw refusal("--backup-claim needs --backup-to file:///PATH, the path at which the PVC is to be mounted.");
@@ -68,6 +71,7 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
     ...base.variables,
     ...defined({
       BACKUP_SCHEDULE: backupSchedule,
+      BACKUP_INTERVAL: backupInterval,
       BACKUP_RETENTION: backupRetention,
       BACKUP_TRIAL_SCHEDULE: backupTrial === "off" ? "" : backupTrial,
       BACKUP_RECIPIENTS: key?.recipients.join("\n"),

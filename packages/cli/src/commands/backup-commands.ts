@@ -32,6 +32,7 @@ export const upCommand: CommandDefinition = {
       description: "encrypt backups with this age key, which is created if there is none yet",
     },
     { flags: "--backup-schedule <cron>", description: "when to take base backups, in UTC" },
+    { flags: "--backup-interval <time>", description: "how often to archive the log, from 100ms to 10s (default 1s)" },
     { flags: "--backup-retention <age>", description: "how far back a restore can go, such as 30d" },
     { flags: "--backup-trial <cron>", description: "when to make a trial restore, in UTC; off ends that" },
     {

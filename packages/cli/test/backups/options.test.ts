@@ -71,6 +71,7 @@ describe("up", () => {
     [{ backupTo: "file:///home/cluster/a" }, {}, /deleted with the cluster/],
     [{ backupTo: "file:///a", backupSchedule: "nightly" }, {}, /nightly/],
     [{ backupTo: "file:///a", backupKey: "AGE-SECRET-KEY-1X" }, {}, /not the key itself/],
+    [{ backupTo: "file:///a", backupInterval: "1h" }, {}, /from 100ms to 10s/],
     [{ backupTo: "of" }, {}, /no folder of/],
     [{ backupRetention: "7d" }, {}, /no destination/],
   ])("refuses %o with %o", (flags, facts, message) => expect(setup(flags, facts)).rejects.toThrow(message));
@@ -94,12 +95,13 @@ describe("up", () => {
 
   it("keeps the settings that are not given, and gives the agent only the public key", async () => {
     const backupKey = join(tempDir(), "key");
-    const first = await setup({ backupTo: "file:///a", backupKey, backupRetention: "30d" });
+    const first = await setup({ backupTo: "file:///a", backupKey, backupRetention: "30d", backupInterval: "5s" });
     expect(existsSync(backupKey)).toBe(false);
     const { settings } = await setup({ backupTo: BUCKET }, { installed: first.settings });
     expect(settings).toEqual({
       variables: {
         BACKUP_URL: "s3://bucket/a?endpoint=http://host.coracle.internal:1",
+        BACKUP_INTERVAL: "5s",
         BACKUP_RETENTION: "30d",
         BACKUP_RECIPIENTS: expect.stringMatching(/^age1\w+$/),
       },

@@ -1,0 +1,39 @@
+/**
+ * What segments and ranges of blocks are stored in: four letters for the kind, the version, 1 if the body is encrypted, a
+ * SHA-256 of the key and all other bytes, and the body. So damage shows without a private key.
+ */
+import { decrypt, encrypt } from "../encryption.ts";
+import { checksum, checkVersion, chunksOf, FORMAT_VERSION, readWhole, wrongChecksum } from "./objects.ts";
+
+const HEADER_BYTES = 6;
+const BODY_OFFSET = HEADER_BYTES + 32;
+
+export interface Envelope {
+  readonly sizeBytes: number;
+  /** The key may name the size. */
+  bytesAt(key: string): Buffer;
+}
+
+export async function wrap(kind: "CLOG" | "CBLK", plain: Buffer, recipients: readonly string[]): Promise<Envelope> {
+  const isEncrypted = recipients.length > 0 && plain.length > 0;
+  const body = isEncrypted ? await readWhole(kind, encrypt(recipients, chunksOf(plain)), Infinity) : plain;
+  const header = Buffer.from([...Buffer.from(kind), FORMAT_VERSION, Number(isEncrypted)]);
+  return {
+    sizeBytes: BODY_OFFSET + body.length,
+    bytesAt: (key) => Buffer.concat([header, checksum(key, header, body), body]),
+  };
+}
+
+export const isIntact = (key: string, bytes: Buffer): boolean =>
+  checksum(key, bytes.subarray(0, HEADER_BYTES), bytes.subarray(BODY_OFFSET)).equals(
+    bytes.subarray(HEADER_BYTES, BODY_OFFSET),
+  );
+
+/** Rejects with `damaged` or `wrong-key`. */
+export async function unwrap(key: string, bytes: Buffer, identities: readonly string[]): Promise<Buffer> {
+  if (!isIntact(key, bytes)) throw wrongChecksum(key);
+  const [version, isEncrypted] = bytes.subarray(HEADER_BYTES - 2, HEADER_BYTES);
+  checkVersion(key, version);
+  const body = bytes.subarray(BODY_OFFSET);
+  return isEncrypted ? readWhole(key, decrypt(identities, chunksOf(body), key), body.length) : body;
+}
