@@ -1,0 +1,79 @@
+/** An operator who knows only what the product prints, and which store had the last write. */
+import { isPodReady } from "@coracle/kube";
+import { poll } from "@coracle/testing";
+import { expect } from "vitest";
+import { type Site, TIMEOUT_MS } from "./site.ts";
+
+export const RESTORE = /(?<=To restore the newest backup: ).*/;
+export const ACCEPT = /(?<=To (?:go on without that data|start empty) instead: ).*/;
+
+const MAX_ATTEMPTS = 4;
+
+/**
+ * Resolves with the command that `status` names, or with undefined if the right data is served without one. Fails as
+ * soon as a member serves anything else.
+ */
+export async function diagnose(site: Site, pattern: RegExp): Promise<string | undefined> {
+  const haveStarted = async () =>
+    (await site.members()).every(({ status }) => status.containerStatuses?.every(({ started }) => started));
+  await poll(haveStarted, Boolean, TIMEOUT_MS);
+  const look = async () => {
+    const status = await site.status();
+    const answers = await site.answers();
+    for (const marks of answers) expect(marks, `what a member serves, while:\n${status}`).toEqual(site.marks);
+    return { status, isServed: answers.length > 0, command: pattern.exec(status)?.[0] };
+  };
+  const { isServed, command } = await poll(look, (seen) => seen.isServed || seen.command !== undefined, TIMEOUT_MS);
+  if (isServed) return undefined;
+  expect((await site.members()).filter(isPodReady), "ready members that serve nobody").toEqual([]);
+  return command;
+}
+
+/** Runs a command, and does what each refusal says. Resolves with the command that has worked. */
+export async function follow(site: Site, first: string, store = site.archived.store) {
+  let command = first;
+  for (let attempt = 1; ; attempt++) {
+    const { code, output } = await site.sh(command);
+    if (code === 0) return { command, output };
+    const next = attempt < MAX_ATTEMPTS && advisedBy(output, command, store);
+    if (!next) expect.fail(`${command}\nnames no command that works:\n${output}`);
+    command = next;
+  }
+}
+
+/** Resolves with the command that has worked, in short. */
+export async function restore(site: Site, first: string, store?: string): Promise<string> {
+  const { command, output } = await follow(site, `${first} --yes`, store);
+  await site.world.subject.afterRestore?.(site, output);
+  return `restore${command.replace(/.*coracle restore \S+| --(namespace|backup-key) \S+| --yes/g, "")}`;
+}
+
+function advisedBy(output: string, command: string, store: string): string | undefined {
+  if (output.includes(`--store ${store} `)) return `${command} --store ${store}`;
+  if (output.includes("add --force")) return `${command} --force`;
+  return /(?:CORACLE_HOME=\S+ )?\S*coracle restore .*/.exec(output)?.[0];
+}
+
+/** After a disaster: the right data is served, by itself or after the restore that `status` names. */
+export async function recover(site: Site): Promise<string> {
+  const named = await diagnose(site, RESTORE);
+  const command = named && (await whileWatched(site, restore(site, named)));
+  await site.untilServing();
+  return command ? `nothing is served until: ${command}` : "the right data is served";
+}
+
+/** Clients go on asking during a restore, and must never get an empty or an old store. */
+export async function whileWatched<T>(site: Site, work: Promise<T>): Promise<T> {
+  const wrong = new Set<string>();
+  let isOver = false;
+  const ask = async () => {
+    for (const marks of await site.answers()) if (String(marks) !== String(site.marks)) wrong.add(`[${marks}]`);
+    return isOver;
+  };
+  const done = work.finally(() => {
+    isOver = true;
+  });
+  const [result] = await Promise.all([done, poll(ask, Boolean, 4 * TIMEOUT_MS)]);
+  expect([...wrong], `what members have served during the restore of [${site.marks}]`).toEqual([]);
+  return result;
+}
