@@ -46,6 +46,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
   "kvstore-large": { needs: ["kvrocks"] },
+  "kvstore-space": {},
   "kvstore-shards": { needs: ["valkey-server"] },
   "kvstore-migration": { needs: ["kubectl", "valkey-server", "a folder with BullMQ"] },
   backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },

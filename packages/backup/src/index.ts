@@ -37,3 +37,4 @@ export {
   workloadOf,
 } from "./pods/workloads.ts";
 export { saveFolder } from "./save-folder.ts";
+export { formatBytes } from "./units.ts";

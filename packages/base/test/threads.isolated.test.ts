@@ -26,6 +26,17 @@ it.each([
   expect(compiledUrl("./worker.js", from).href).toBe(url),
 );
 
+it("a retired thread finishes its job, and the next job gets another", async () => {
+  const thread = jobThread();
+  const count = "globalThis.jobs = (globalThis.jobs ?? 0) + 1";
+  expect(await thread.call(count)).toBe(1);
+  const underWay = thread.call(count);
+  thread.retire();
+  expect([await underWay, await thread.call(count)]).toEqual([2, 1]);
+  thread.retire();
+  expect(await thread.call(count)).toBe(1);
+});
+
 it("the watchdog aborts a job that hangs, but not a slow one that makes progress", async () => {
   fakeIntervals();
   const thread = jobThread();

@@ -13,6 +13,19 @@ export interface Step {
 /** Whether each detail replaces the last one. listr2 draws on stdout, so that must be a terminal too. */
 export const isLive = (): boolean => process.stdout.isTTY && process.stderr.isTTY;
 
+/** Without a terminal, each line of progress stays. */
+const PLAIN_PROGRESS_MS = 2000;
+
+/** Wraps a step's `report` for details that change often. */
+export function throttled(report: (detail: string) => void): (detail: string) => void {
+  let shownAt = performance.now();
+  return (detail) => {
+    if (!isLive() && performance.now() - shownAt < PLAIN_PROGRESS_MS) return;
+    shownAt = performance.now();
+    report(detail);
+  };
+}
+
 /** Runs the steps in order, and rejects with the first error. Writes nothing to a redirected stdout. */
 export async function runSteps(steps: readonly Step[]): Promise<void> {
   if (isLive()) await runLive(steps);

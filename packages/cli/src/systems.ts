@@ -46,6 +46,8 @@ export interface System extends Source {
   /** The file of the `BackupModule`. */
   readonly backup?: string;
   readonly integrity?: IntegrityRule;
+  /** The port at which its pods compact their files, or what `coracle compact` says instead. */
+  readonly compact?: { readonly port: number | string } | { readonly refusal: string };
   readonly bridge?: BridgeRule;
   readonly shards?: ShardsRule;
   /** Whether a write needs more than half of the StatefulSet's pods. `status` then checks how they are spread. */

@@ -2,6 +2,12 @@
 
 export { type Damage, DamageError, damageIn } from "../errors.ts";
 export { checkedJson, parseCheckedJson } from "./checked-json.ts";
+export {
+  COMPACTION_PATH,
+  type CompactionOutcome,
+  type CompactionProgress,
+  type CompactionReport,
+} from "./compaction-report.ts";
 export { compareMembers, type PartDigest, type PartDigests } from "./compare.ts";
 export { DigestRequests } from "./digest-requests.ts";
 export { findLostMajority, type LostMajority } from "./lost-majority.ts";

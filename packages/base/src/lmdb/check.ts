@@ -96,7 +96,7 @@ export async function scrubLmdbFile(
     failedToRead.add(env);
     throw error;
   } finally {
-    file.close();
+    await file.closeInBackground();
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads LMDB's data file with system calls, which fail with an error where a read of the map would raise a signal. */
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { close, closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { codeOf, DamageError, messageOf } from "../errors.ts";
 
 export const dataFileIn = (dir: string): string => join(dir, "data.mdb");
@@ -42,6 +43,11 @@ export class DataFile {
 
   close(): void {
     closeSync(this.#fd);
+  }
+
+  /** For a file that may have been replaced: its last close waits while the kernel frees it. */
+  closeInBackground(): Promise<void> {
+    return promisify(close)(this.#fd);
   }
 }
 

@@ -6,6 +6,9 @@ export class JobThread<Job, Answer> {
   readonly #start: () => Worker;
   readonly #idleMs: number | undefined;
   #worker: Worker | undefined;
+  /** The thread that has a job, and the one that must get no further job. */
+  #busy: Worker | undefined;
+  #retired: Worker | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
 
   /** The thread must answer each message with one. After `idleMs` without a job it ends, which returns its memory. */
@@ -23,12 +26,20 @@ export class JobThread<Job, Answer> {
     this.#worker ??= this.#startWorker();
     const worker = this.#worker;
     worker.postMessage(job, [...(options.transfer ?? [])]);
+    this.#busy = worker;
     const answer = await nextMessage<Answer>(worker, options);
     if (this.#worker !== worker) return answer;
+    this.#busy = undefined;
     // Don't wait for the end: a thread that hangs in a system call ends only when that returns.
-    if (answer instanceof Error) void this.end();
+    if (answer instanceof Error || this.#retired === worker) void this.end();
     else if (this.#idleMs !== undefined) this.#idleTimer = setTimeout(() => void this.end(), this.#idleMs).unref();
     return answer;
+  }
+
+  /** Ends the thread once it is idle, so that all later jobs get a new one. */
+  retire(): void {
+    if (this.#worker === this.#busy) this.#retired = this.#worker;
+    else void this.end();
   }
 
   /** Also ends a job that is under way. A later one starts the thread again. */

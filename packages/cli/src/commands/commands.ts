@@ -168,6 +168,20 @@ export const commands: readonly CommandDefinition[] = [
     run: async (...call) => (await import("./verify.ts")).verify(...call),
   },
   {
+    usage: "compact <system>",
+    summary:
+      "return the free space in kvstore's data files to the disks, while clients go on (exit code 1 unless all members did)",
+    options: [
+      context,
+      namespace,
+      release,
+      { flags: "--timeout <seconds>", description: "how long to wait for a member without progress (default 600)" },
+    ],
+    examples: ["coracle compact kvstore", "coracle compact kvstore --context staging --json"],
+    json: true,
+    run: async (...call) => (await import("./compact.ts")).compact(...call),
+  },
+  {
     usage: "scale <system>",
     summary:
       "change the number of shards while clients go on; they must speak the protocol of Redis Cluster from then on",

@@ -9,13 +9,11 @@ import { lostMajorityLines } from "../integrity/lost-majority.ts";
 import { remedyText } from "../integrity/status.ts";
 import { type DeploymentVerification, verifyDeployment } from "../integrity/verify.ts";
 import { timeoutOption } from "../options.ts";
-import { isLive, runStep } from "../progress.ts";
+import { runStep, throttled } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
 const EXIT_CODES = { intact: 0, damaged: 1, inconclusive: NO_VERDICT };
-/** Without a terminal, each line of progress stays. */
-const PLAIN_PROGRESS_MS = 2000;
 
 export async function verify(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const timeoutMs = timeoutOption(call.options.timeout, 60);
@@ -33,15 +31,9 @@ export async function verify(call: CommandContext, [name = ""]: readonly string[
 async function verifySystem(call: CommandContext, system: System, timeoutMs: number): Promise<DeploymentVerification> {
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
-  return await runStep(`Checking and comparing the members of ${titleOf(deployment.system)}`, (report) => {
-    let shownAt = performance.now();
-    const onProgress = (line: string): void => {
-      if (!isLive() && performance.now() - shownAt < PLAIN_PROGRESS_MS) return;
-      shownAt = performance.now();
-      report(line);
-    };
-    return verifyDeployment(deployment, call, { timeoutMs, onProgress });
-  });
+  return await runStep(`Checking and comparing the members of ${titleOf(deployment.system)}`, (report) =>
+    verifyDeployment(deployment, call, { timeoutMs, onProgress: throttled(report) }),
+  );
 }
 
 /** `target` is the system as commands name it, with its context. */

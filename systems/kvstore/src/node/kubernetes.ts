@@ -22,6 +22,7 @@ import {
 } from "@coracle/pod";
 import { parseSecrets } from "@coracle/wire";
 import { locateInCluster } from "./addresses.ts";
+import { serveCompaction } from "./compaction.ts";
 import { followExternalAddresses } from "./external-addresses.ts";
 import { FirstLoadGate } from "./first-load.ts";
 import { liveness, readiness } from "./health.ts";
@@ -115,6 +116,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     logger,
   });
   metrics.observe(started);
+  serveCompaction(health, started, logger);
   registerDesiredMembers(health.metrics, settings.replicationEnabled ? readSize : async () => 1);
   health.ready("role", readiness(started, settings.readyLagMs));
   health.live("disk", liveness(settings.dataDir));

@@ -5,6 +5,7 @@ import type { HealthServer } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { writesBlocked } from "../server/backend.ts";
 import { aheadMs } from "../server/rewind.ts";
+import { isCompactionWorthwhile, usedBytesOf } from "../store/pages.ts";
 import type { Replica } from "./running-replica.ts";
 
 type Registry = HealthServer["metrics"];
@@ -57,6 +58,17 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
     ({ gate }) => (gate?.certificate.problem === undefined ? 0 : 1),
   ],
   ["kvstore_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes],
+  ["kvstore_data_file_used_bytes", "Pages of the data file that hold data", ({ store }) => usedBytesOf(store.use)],
+  [
+    "kvstore_data_file_free_bytes",
+    "Pages of the data file that later writes reuse, or that coracle compact returns",
+    ({ store }) => store.use.reusableBytes,
+  ],
+  [
+    "kvstore_compaction_worthwhile",
+    "1 while at least half of the data file is free, and at least 256 MiB",
+    ({ store }) => (isCompactionWorthwhile(store.use) ? 1 : 0),
+  ],
 ];
 
 const TOTALS: readonly (readonly [string, string, (replica: Replica) => number])[] = [

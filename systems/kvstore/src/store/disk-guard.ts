@@ -2,7 +2,7 @@
  * Stops writes before the disk is full, and keeps enough free space to delete keys.
  *
  * Three things take room:
- * - The data file never shrinks. Removals free pages in it, which later writes reuse.
+ * - The data file does not shrink by itself. Removals free pages in it, which later writes reuse.
  * - The log grows with every change, removals included. It can be truncated once the data file has the changes.
  * - A transaction of the data file writes new pages before the old ones are free.
  *

@@ -9,9 +9,10 @@
  * newer one is there.) The log has everything since the last `flush` and replays the rest. Because a transaction waits
  * for the disk, large ones belong in the thread of lmdb-writer.ts.
  */
+import { pause } from "@coracle/base/async";
 import { type Damage, damageIn } from "@coracle/base/integrity";
 import { readAhead } from "@coracle/base/lmdb";
-import { open, type RootDatabase } from "lmdb";
+import { ABORT, open, type RootDatabase } from "lmdb";
 import { KvStoreError } from "../errors.ts";
 import { asDamage } from "./damage.ts";
 import { asDiskError, isNearlyFull, NEARLY_FULL_BYTES } from "./disk-errors.ts";
@@ -22,6 +23,7 @@ import {
   countOf,
   KEY_PREFIX,
   keyEncoder,
+  type OpenFile,
   type RowTable,
   read,
   rowTableOf,
@@ -55,6 +57,8 @@ const FIRST_MAP_BYTES = 2 ** 30;
  */
 const NO_READAHEAD = { noReadAhead: true };
 
+const READER_POLL_MS = 100;
+
 const TABLE_OPTIONS = { encoding: "binary", cache: false, keyEncoder } as const;
 
 /** One of the two table sets for the data, of which one is live. */
@@ -83,8 +87,20 @@ export interface FrozenView {
 export interface LmdbFile {
   /** Runs the change in one transaction. If it throws, nothing is changed. */
   transact<T>(change: () => T): T;
+  /**
+   * Makes LMDB forget the free pages that it has in memory; it loads as many again as it needs. Each commit checks all
+   * loaded ones, in a time that grows with the square of their number. After a mass deletion or a bulk load, that would
+   * make hundreds of small commits take a second each.
+   */
+  unloadFreeList(): void;
+  /** These two change with `reopen`. */
   readonly tables: PerTable<RowTable>;
   readonly meta: Table;
+  /**
+   * Switches to the file that has taken this one's place. Resolves once the former one is closed: when no thread reads
+   * it any more, or with `close`.
+   */
+  reopen(): Promise<void>;
   /** Starts a new read transaction. Reads see its data until the next call, or until this thread writes. */
   renew(): void;
   /** Gives up the view of `renew`, which keeps old pages from being reused. */
@@ -108,19 +124,6 @@ export interface LmdbFile {
 
 /** With `noSync`, nothing is durable. Other threads that open the file meanwhile inherit that. */
 export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
-  const env: RootDatabase<Buffer, Buffer> = open({
-    ...TABLE_OPTIONS,
-    path: dir,
-    noSubdir: false,
-    noSync,
-    ...NO_READAHEAD,
-    maxDbs: 16,
-    maxReaders: 64,
-    // Windows would make the file as large as the map.
-    ...(process.platform !== "win32" && { mapSize: FIRST_MAP_BYTES }),
-  });
-  const table = (name: string): Table => env.openDB({ ...TABLE_OPTIONS, name });
-  const meta = table(TABLE_NAMES.meta);
   const listeners: ((damage: Damage) => void)[] = [];
   let view: View | undefined;
   let isClosed = false;
@@ -133,29 +136,37 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     for (const listener of listeners) listener(damage);
     return error;
   };
-  const rowTable = (index: TableIndex): RowTable =>
-    rowTableOf(
-      { dir, view: () => view, reported },
-      table(TABLE_NAMES.data[index]),
-      table(TABLE_NAMES.expiries[index]),
-      readAheadIn(dir, TABLE_NAMES.data[index]),
-    );
-  const tables = [rowTable(0), rowTable(1), rowTable(2), rowTable(3)] as const;
-  const allTables = [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])];
-  const renew = (): void => {
+  const openFile = () => openEnvironment({ dir, view: () => view, reported }, noSync);
+  let { env, meta, tables, allTables } = openFile();
+  const closing = new AbortController();
+  let formerClosed: Promise<void> | undefined;
+  const release = (): void => {
     view?.transaction.done();
+    view = undefined;
     env.resetReadTxn();
+  };
+  const renew = (): void => {
+    release();
     view = { transaction: meta.useReadTransaction() };
   };
   return {
-    tables,
-    meta,
-    renew,
-    release: () => {
-      view?.transaction.done();
-      view = undefined;
-      env.resetReadTxn();
+    get tables() {
+      return tables;
     },
+    get meta() {
+      return meta;
+    },
+    renew,
+    release,
+    reopen: () => {
+      const [former, next] = [env, openFile()];
+      release();
+      ({ env, meta, tables, allTables } = next);
+      formerClosed = closeWhenUnread(former, closing.signal);
+      return formerClosed;
+    },
+    // An aborted transaction has that effect.
+    unloadFreeList: () => void meta.transactionSync(() => ABORT, (NO_SYNC_FLUSH | ABORTABLE) as never),
     transact: (change) => {
       try {
         return meta.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
@@ -180,12 +191,46 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     assertOpen: () => {
       if (isClosed) throw new KvStoreError("closed", "The data file has been closed.");
     },
-    close: () => {
+    close: async () => {
       isClosed = true;
       view?.transaction.done();
-      return env.close();
+      closing.abort();
+      await Promise.all([formerClosed, env.close()]);
     },
   };
+}
+
+function openEnvironment(file: OpenFile, noSync: boolean) {
+  const env: RootDatabase<Buffer, Buffer> = open({
+    ...TABLE_OPTIONS,
+    path: file.dir,
+    noSubdir: false,
+    noSync,
+    ...NO_READAHEAD,
+    maxDbs: 16,
+    maxReaders: 64,
+    // Windows would make the file as large as the map.
+    ...(process.platform !== "win32" && { mapSize: FIRST_MAP_BYTES }),
+  });
+  const table = (name: string): Table => env.openDB({ ...TABLE_OPTIONS, name });
+  const meta = table(TABLE_NAMES.meta);
+  const rowTable = (index: TableIndex): RowTable =>
+    rowTableOf(
+      file,
+      table(TABLE_NAMES.data[index]),
+      table(TABLE_NAMES.expiries[index]),
+      readAheadIn(file.dir, TABLE_NAMES.data[index]),
+    );
+  const tables = [rowTable(0), rowTable(1), rowTable(2), rowTable(3)] as const;
+  return { env, meta, tables, allTables: [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])] };
+}
+
+/** In LMDB's list of readers, a line ends with the number of a transaction while that is being read. */
+const OPEN_READER = /\d$/m;
+
+async function closeWhenUnread(env: RootDatabase<Buffer, Buffer>, signal: AbortSignal): Promise<void> {
+  while ((await pause(READER_POLL_MS, signal)) && OPEN_READER.test(env.readerList()));
+  await env.close();
 }
 
 const readAheadIn = (dir: string, table: string): ReadAhead =>

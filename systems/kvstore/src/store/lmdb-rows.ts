@@ -54,7 +54,7 @@ export interface RowTable {
 }
 
 /** What the tables of one file share. */
-interface OpenFile {
+export interface OpenFile {
   readonly dir: string;
   view(): View | undefined;
   /** Takes every error of a read, and returns the one to throw. */

@@ -11,6 +11,7 @@ import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
 import { rewoundTo } from "./clock.ts";
+import { type CompactedSizes, type CompactOptions, Compactor, NOT_NOW } from "./compaction.ts";
 import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
@@ -65,6 +66,8 @@ export class LmdbStore implements Store {
   readonly #stagedRestore: StagedRestore;
   readonly #writer: LmdbWriter;
   readonly #writeBehind: WriteBehind;
+  readonly #compactor: Compactor;
+  readonly #fileListeners: (() => void)[] = [];
   readonly #unlock: () => Promise<void>;
   readonly #now: () => number;
   readonly #query: Query;
@@ -113,6 +116,16 @@ export class LmdbStore implements Store {
       onWritten: (outcome) => {
         checkWrite(lmdb, dir, outcome);
         if (this.problem?.code === "failed") options.onWriteFailure?.();
+      },
+    });
+    this.#compactor = new Compactor({
+      ...{ dir, lmdb, tables: this.#tables, writer: this.#writer, writeBehind: this.#writeBehind },
+      onReplaced: () => {
+        for (const listener of this.#fileListeners) listener();
+      },
+      onLost: () => {
+        this.#writeBehind.abandon();
+        options.onWriteFailure?.();
       },
     });
     // A write copies damaged pages into new ones, which then look sound.
@@ -345,6 +358,14 @@ export class LmdbStore implements Store {
     return scrubFile(this.#lmdb, this.dir, pace);
   }
 
+  compact(options: CompactOptions): Promise<CompactedSizes> {
+    return this.isRestoring || this.#isClosed ? Promise.reject(NOT_NOW) : this.#compactor.compact(options);
+  }
+
+  onFileReplaced(listener: () => void): void {
+    this.#fileListeners.push(listener);
+  }
+
   snapshot(): ReturnType<StateMachine["snapshot"]> {
     return this.#takeSnapshot(true);
   }
@@ -365,6 +386,8 @@ export class LmdbStore implements Store {
 
   async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#isRestoring = true;
+    // The snapshot is written by this thread, so it would not reach the copy.
+    this.#compactor.cancel("the member is copying the primary's data");
     this.#version++;
     this.#prepared = undefined;
     try {
@@ -394,6 +417,7 @@ export class LmdbStore implements Store {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#compactor.cancel("the member is stopping");
     try {
       // Changes for which the disk has no room are in the log, which replays them after a restart.
       if (!this.#isRestoring) await this.flush().catch(() => {});
@@ -401,6 +425,7 @@ export class LmdbStore implements Store {
       await this.#writeBehind.discard();
       await this.#writer.close();
       await this.#lmdb.close();
+      await this.#compactor.ended();
       await this.#unlock();
     }
   }

@@ -7,7 +7,7 @@ import { hashOf } from "./key-hash.ts";
 import type { RangeQuery, Row } from "./keyspace.ts";
 import type { ExpiringKey, LowerLayer, Presence } from "./layer.ts";
 import type { LmdbFile, PerTable, TableIndex } from "./lmdb-file.ts";
-import { countOf, type RowTable } from "./lmdb-rows.ts";
+import { countOf, type RowTable, type Table } from "./lmdb-rows.ts";
 import { chargeSteps } from "./meter.ts";
 import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
@@ -21,8 +21,11 @@ const READ_STEPS = 2;
 const CACHE_BYTES = cacheBytesFor(memoryLimitBytes());
 
 export class LmdbTable implements LowerLayer {
+  /** Told of each change to the rows or their index. Without a key, all rows were removed. */
+  onChange: ((table: Table, key?: Uint8Array) => void) | undefined;
   readonly #lmdb: LmdbFile;
-  readonly #content: RowTable;
+  readonly #tableIndex: TableIndex;
+  #content: RowTable;
   /**
    * Invariant: every cached row, or absence of one, is as in LMDB, or hidden by a layer above. `get` fills the cache
    * only outside of transactions, so a failed transaction leaves no wrong rows in it. Rows that another thread has
@@ -43,6 +46,7 @@ export class LmdbTable implements LowerLayer {
 
   constructor(lmdb: LmdbFile, tableIndex: TableIndex) {
     this.#lmdb = lmdb;
+    this.#tableIndex = tableIndex;
     this.#content = lmdb.tables[tableIndex];
     this.#expiring = countOf(this.#content.expiries);
     this.#size = countOf(this.#content.data);
@@ -91,9 +95,12 @@ export class LmdbTable implements LowerLayer {
     this.#scans.drop(key);
     this.#unindex(key);
     this.#content.put(key, stored);
+    this.onChange?.(this.#content.data, key);
     const expiresAt = firstExpiryIn(stored);
     if (expiresAt === undefined) return;
-    this.#content.expiries.putSync(indexKey(expiresAt, key), EMPTY);
+    const entry = indexKey(expiresAt, key);
+    this.#content.expiries.putSync(entry, EMPTY);
+    this.onChange?.(this.#content.expiries, entry);
     this.#expiring++;
   }
 
@@ -101,20 +108,22 @@ export class LmdbTable implements LowerLayer {
     this.#cache.drop(key);
     this.#scans.drop(key);
     this.#unindex(key);
-    this.#content.data.removeSync(key as Buffer);
+    this.#removeFrom(this.#content.data, key);
   }
 
   clear(): void {
     this.forgetAll();
-    this.#content.data.clearSync();
-    this.#content.expiries.clearSync();
+    for (const table of [this.#content.data, this.#content.expiries]) {
+      table.clearSync();
+      this.onChange?.(table);
+    }
     this.#expiring = 0;
   }
 
   /** Removes about `limit` rows of content that nobody reads any more. */
   sweep(limit: number): void {
     for (const table of [this.#content.data, this.#content.expiries])
-      for (const key of [...table.getKeys({ start: EMPTY, limit })]) table.removeSync(key);
+      for (const key of [...table.getKeys({ start: EMPTY, limit })]) this.#removeFrom(table, key);
   }
 
   expiringBefore(time: number, after?: ExpiringKey): Iterable<ExpiringKey> {
@@ -137,6 +146,8 @@ export class LmdbTable implements LowerLayer {
 
   /** Counts the rows again, since another thread may have written or a transaction may have failed. */
   recount(): void {
+    // A compaction may have replaced the file. Its rows are the same, so the caches stay.
+    this.#content = this.#lmdb.tables[this.#tableIndex];
     this.#expiring = countOf(this.#content.expiries);
     this.#size = countOf(this.#content.data);
   }
@@ -153,8 +164,13 @@ export class LmdbTable implements LowerLayer {
     const old = this.#content.getHeader(key);
     const expiresAt = old && firstExpiryIn(old);
     if (expiresAt === undefined) return;
-    this.#content.expiries.removeSync(indexKey(expiresAt, key));
+    this.#removeFrom(this.#content.expiries, indexKey(expiresAt, key));
     this.#expiring--;
+  }
+
+  #removeFrom(table: Table, key: Uint8Array): void {
+    table.removeSync(key as Buffer);
+    this.onChange?.(table, key);
   }
 }
 

@@ -8,9 +8,20 @@ import { damageIn } from "@coracle/base/integrity";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { lowerThreadPriority } from "../thread-priority.ts";
 import { reportGarbage } from "./garbage.ts";
+import { type CopyCursor, LmdbCopy, type RowChange, rowChange } from "./lmdb-copy.ts";
 import { openLmdb, partsOf } from "./lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
-import type { CommitTask, SweepTask, TableChanges, Task, ThreadData, WriterAnswer } from "./lmdb-writer.ts";
+import type {
+  CommitTask,
+  CopyTask,
+  Failure,
+  SweepTask,
+  TableChanges,
+  Task,
+  ThreadData,
+  WriterAnswer,
+  WriteTask,
+} from "./lmdb-writer.ts";
 import { writeMetadata } from "./meta-table.ts";
 import { newestRows } from "./row-sort.ts";
 
@@ -20,10 +31,11 @@ const { dir, port, answered, isUrgent } = workerData as ThreadData;
 if (!isUrgent) lowerThreadPriority();
 const lmdb = openLmdb(dir);
 const tables = tablesOf(lmdb);
+let copy: LmdbCopy | undefined;
 
 port.on("message", (task: Task) => {
-  if (task === "close") void lmdb.close().then(() => port.close());
-  else answer(attempt(() => ("sweeps" in task ? sweep(task) : commit(task))));
+  if (task === "close") void Promise.all([copy?.close(), lmdb.close()]).then(() => port.close());
+  else answer(perform(task));
   // Only once this function has returned is the task garbage.
   if (task !== "close" && "changes" in task) setImmediate(reportGarbage, sizeOf(task));
 });
@@ -38,18 +50,49 @@ function answer(result: WriterAnswer): void {
   Atomics.notify(answered, 0);
 }
 
-function attempt(change: () => void): WriterAnswer {
+function perform(task: WriteTask): WriterAnswer {
+  const { cursor } = task;
+  if ("copies" in task) return performCopy(task, cursor as CopyCursor);
+  const changes: RowChange[] = [];
+  const failure = attempt(() => write(task, cursor && ((table, key) => void changes.push(rowChange(table, key)))));
+  return failure || !cursor ? { failure } : { copyFailure: attempt(() => openCopy().mirror(changes, cursor)) };
+}
+
+function performCopy({ copies }: CopyTask, cursor: CopyCursor): WriterAnswer {
+  let next: CopyCursor | undefined;
+  const copyFailure = attempt(() => {
+    if (copies === "step") next = openCopy().step(cursor);
+    else openCopy().replaceSource();
+  });
+  return copyFailure || next ? { copyFailure, cursor: next } : { failure: attempt(() => openCopy().settle()) };
+}
+
+function openCopy(): LmdbCopy {
+  copy ??= new LmdbCopy(lmdb, dir);
+  return copy;
+}
+
+function attempt(action: () => void): Failure | undefined {
   try {
-    lmdb.transact(() => {
-      // The main thread may have restored a snapshot.
-      for (const table of tables) table.recount();
-      change();
-    });
-    return {};
+    action();
+    return undefined;
   } catch (error) {
     const code = error instanceof KvStoreError ? error.code : "failed";
-    return { failure: { code, message: messageOf(error), damage: damageIn(error) } };
+    return { code, message: messageOf(error), damage: damageIn(error) };
   }
+}
+
+function write(task: CommitTask | SweepTask, onChange: LmdbTable["onChange"]): void {
+  lmdb.unloadFreeList();
+  lmdb.transact(() => {
+    for (const table of tables) {
+      // The main thread may have restored a snapshot.
+      table.recount();
+      table.onChange = onChange;
+    }
+    if ("sweeps" in task) sweep(task);
+    else commit(task);
+  });
 }
 
 function sweep({ sweeps }: SweepTask): void {

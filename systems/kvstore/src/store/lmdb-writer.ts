@@ -13,6 +13,7 @@ import type { Damage } from "@coracle/base/integrity";
 import { compiledPath } from "@coracle/base/threads";
 import { KvStoreError, type KvStoreErrorCode } from "../errors.ts";
 import { damagedError } from "./damage.ts";
+import type { CopyCursor } from "./lmdb-copy.ts";
 import type { TableSet } from "./lmdb-file.ts";
 import type { StoreMetadata } from "./meta-table.ts";
 import type { RowList } from "./row-format.ts";
@@ -41,7 +42,15 @@ export interface SweepTask {
   readonly sweeps: TableSet;
 }
 
-export type Task = CommitTask | SweepTask | "close";
+/** Copies the next rows for a compaction, or puts the complete copy in the data file's place. */
+export interface CopyTask {
+  readonly copies: "step" | "replace";
+}
+
+/** `cursor` is set during a compaction. */
+export type WriteTask = (CommitTask | SweepTask | CopyTask) & { readonly cursor?: CopyCursor | undefined };
+
+export type Task = WriteTask | "close";
 
 export interface ThreadData {
   readonly dir: string;
@@ -50,12 +59,18 @@ export interface ThreadData {
   readonly isUrgent: boolean;
 }
 
+export interface Failure {
+  readonly code: KvStoreErrorCode;
+  readonly message: string;
+  readonly damage?: Damage | undefined;
+}
+
 export interface WriterAnswer {
-  readonly failure?: {
-    readonly code: KvStoreErrorCode;
-    readonly message: string;
-    readonly damage?: Damage | undefined;
-  };
+  readonly failure?: Failure | undefined;
+  /** Where a step has moved the cursor. */
+  readonly cursor?: CopyCursor | undefined;
+  /** What has spoilt a compaction's copy. It does not concern the data file. */
+  readonly copyFailure?: Failure | undefined;
 }
 
 interface Thread {
@@ -80,6 +95,8 @@ function finishAll(): void {
 }
 
 export class LmdbWriter {
+  /** During a compaction: how far the copy goes, which each write keeps up to date, or what has spoilt it. */
+  copy: CopyCursor | KvStoreError | undefined;
   readonly #dir: string;
   #thread: Thread | undefined;
   #staging = new StagingBuffer();
@@ -105,7 +122,7 @@ export class LmdbWriter {
    * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The thread gets
    * a copy of the changes.
    */
-  write(task: CommitTask | SweepTask, done: WriteCallback): void {
+  write(task: CommitTask | SweepTask | CopyTask, done: WriteCallback): void {
     const isUrgent = performance.now() < this.#urgentUntil;
     if (this.#thread?.isUrgent !== isUrgent) this.#retire();
     this.#thread ??= this.#start(isUrgent);
@@ -115,11 +132,16 @@ export class LmdbWriter {
     this.#done = done;
     if (busyWriters.size === 0) process.prependListener("exit", finishAll);
     busyWriters.add(this);
-    if ("changes" in task) this.#postCopy(this.#thread.port, task);
-    else this.#thread.port.postMessage(task satisfies Task);
+    const cursor = this.#cursor;
+    if ("changes" in task) this.#postCopy(this.#thread.port, { ...task, cursor });
+    else this.#thread.port.postMessage({ ...task, cursor } satisfies Task);
   }
 
-  #postCopy(port: MessagePort, task: CommitTask): void {
+  get #cursor(): CopyCursor | undefined {
+    return this.copy instanceof KvStoreError ? undefined : this.copy;
+  }
+
+  #postCopy(port: MessagePort, task: CommitTask & WriteTask): void {
     this.#staging.clear();
     const changes = task.changes.map(({ rows, clears }) => ({ rows: this.#staging.copy(rows), clears }));
     const buffers = changes.flatMap(({ rows }) => rows.parts.map(({ buffer }) => buffer));
@@ -153,13 +175,21 @@ export class LmdbWriter {
     await this.#retired;
   }
 
-  #retire(): void {
+  /** Like `close`, but the present thread keeps its files open until the returned function is called. */
+  detach(): () => Promise<void> {
     const thread = this.#thread;
     this.#thread = undefined;
-    if (!thread) return;
-    thread.worker.ref();
-    thread.port.postMessage("close" satisfies Task);
-    this.#retired = this.#retired.then(() => thread.ended);
+    return async () => {
+      thread?.worker.ref();
+      thread?.port.postMessage("close" satisfies Task);
+      await thread?.ended;
+    };
+  }
+
+  #retire(): void {
+    if (!this.#thread) return;
+    const ended = this.detach()();
+    this.#retired = this.#retired.then(() => ended);
   }
 
   #start(isUrgent: boolean): Thread {
@@ -184,15 +214,16 @@ export class LmdbWriter {
     return { worker, port, answered, ended, isUrgent };
   }
 
-  #onAnswer({ failure }: WriterAnswer): void {
-    if (failure?.damage) this.#completeWrite(damagedError(failure.damage));
-    else this.#completeWrite(failure && new KvStoreError(failure.code, failure.message));
+  #onAnswer({ failure, cursor, copyFailure }: WriterAnswer): void {
+    if (this.#cursor) this.copy = copyFailure ? errorOf(copyFailure) : (cursor ?? this.copy);
+    this.#completeWrite(failure && errorOf(failure));
   }
 
   #completeWrite(failure: KvStoreError | undefined): void {
     const done = this.#done;
     if (!done) return;
     this.#done = undefined;
+    if (failure && this.#cursor) this.copy = failure;
     busyWriters.delete(this);
     if (busyWriters.size === 0) process.off("exit", finishAll);
     this.#thread?.port.unref();
@@ -200,6 +231,9 @@ export class LmdbWriter {
     done(failure);
   }
 }
+
+const errorOf = ({ code, message, damage }: Failure): KvStoreError =>
+  damage ? damagedError(damage) : new KvStoreError(code, message);
 
 const writerFailure = (why: string): KvStoreError =>
   new KvStoreError(

@@ -1,4 +1,4 @@
-/** How much of LMDB's file is free. The file never shrinks, but later writes reuse the pages that removals free. */
+/** How much of LMDB's file is free. Later writes reuse the pages that removals free; only a compaction returns them. */
 import type { Database } from "lmdb";
 
 interface PageCounts {
@@ -27,6 +27,14 @@ export interface FileUse {
   /** Bytes of the file that no table uses. */
   readonly reusableBytes: number;
 }
+
+export const usedBytesOf = ({ sizeBytes, reusableBytes }: FileUse): number => sizeBytes - reusableBytes;
+
+/** Steady writes to random keys keep about this much free, and would take it again after a compaction. */
+const MIN_WORTHWHILE_BYTES = 256 * 1024 * 1024;
+
+export const isCompactionWorthwhile = (use: FileUse): boolean =>
+  use.reusableBytes >= Math.max(MIN_WORTHWHILE_BYTES, usedBytesOf(use));
 
 /** `tables` must be all tables of the file. */
 export function useOf(tables: readonly Pick<Database, "getStats">[]): FileUse {

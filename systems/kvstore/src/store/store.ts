@@ -5,6 +5,7 @@ import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
+import { type CompactedSizes, type CompactOptions, removeCopy } from "./compaction.ts";
 import { asDamage } from "./damage.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
@@ -102,6 +103,13 @@ export interface Store extends StateMachine {
   readonly staged: PendingRestore | undefined;
   /** Like `snapshot`, but with the data alone. Rejects with `busy` during an import. */
   backup(): ReturnType<StateMachine["snapshot"]>;
+  /**
+   * Replaces the data file by one without free pages, while reads and writes go on (compaction.ts). Rejects with
+   * `disk-full` before it begins if the copy can't fit, with `busy`, or with whatever has ended it. No data is lost then.
+   */
+  compact(options: CompactOptions): Promise<CompactedSizes>;
+  /** Adds a listener for that replacement. A thread that has opened the folder before it sees no later write. */
+  onFileReplaced(listener: () => void): void;
   close(): Promise<void>;
 }
 
@@ -137,6 +145,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
   await mkdir(dir, { recursive: true });
   const unlock = await lock(dir);
   try {
+    await removeCopy(dir);
     const { lmdb, closed } = await openChecked(dir, options);
     try {
       return new LmdbStore(lmdb, () => closed().finally(unlock), options);

@@ -24,6 +24,7 @@
  */
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
+import { type Size, sumOf } from "./change-size.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { reportGarbage } from "./garbage.ts";
 import { type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
@@ -102,6 +103,7 @@ export class WriteBehind {
   #isAbandoned = false;
   #isDiscarding = false;
   #writeWaiters: (() => void)[] = [];
+  #interposed: (() => void) | undefined;
 
   constructor(
     layers: PerTable<Memtables>,
@@ -203,6 +205,16 @@ export class WriteBehind {
     this.#scheduleSweep();
   }
 
+  /** Calls `start` as soon as the writer is idle. If that begins a write, it must call `afterWrite` at its end. */
+  interpose(start: (afterWrite: () => void) => void): void {
+    if (this.#writer.isBusy) this.#interposed = () => this.interpose(start);
+    else start(() => this.#afterWrite());
+  }
+
+  get isSweeping(): boolean {
+    return this.#obsoleteTableSet !== undefined;
+  }
+
   /** Stops all writing. The top layer may contain half an entry, which must never be written. */
   abandon(): void {
     this.#clearTimers();
@@ -270,6 +282,9 @@ export class WriteBehind {
 
   #afterWrite(): void {
     for (const resolve of this.#writeWaiters.splice(0)) resolve();
+    const interposed = this.#interposed;
+    this.#interposed = undefined;
+    interposed?.();
     if (this.#isFlushDue || this.#isFlushOverdue) this.#flushIfIdle();
     this.#scheduleFlush();
     this.#scheduleSweep();
@@ -374,18 +389,4 @@ export class WriteBehind {
     this.#sweepTimer = undefined;
     this.#isFlushOverdue = false;
   }
-}
-
-interface Size {
-  readonly count: number;
-  readonly sizeBytes: number;
-}
-
-function sumOf(sizes: readonly Size[]): Size {
-  let [count, sizeBytes] = [0, 0];
-  for (const size of sizes) {
-    count += size.count;
-    sizeBytes += size.sizeBytes;
-  }
-  return { count, sizeBytes };
 }

@@ -63,7 +63,7 @@ export interface ThreadData {
   readonly limits: WorkLimits;
 }
 
-type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "reader">;
+type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "reader" | "onFileReplaced">;
 
 export class LongReads {
   readonly #store: ReadStore;
@@ -82,6 +82,7 @@ export class LongReads {
         execArgv: [],
       });
     this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
+    store.onFileReplaced(() => this.#thread.retire());
   }
 
   /** Runs `task` once all earlier tasks are done. */

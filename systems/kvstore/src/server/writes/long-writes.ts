@@ -68,7 +68,7 @@ interface WriteResult {
 
 export type WriteAnswer = { readonly heldBytes: number } & ({ readonly failure: ThreadFailure } | WriteResult);
 
-type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "baseState" | "setPrepared">;
+type PreparingStore = Pick<Store, "dir" | "use" | "flush" | "version" | "baseState" | "setPrepared" | "onFileReplaced">;
 
 export class LongWrites implements LongEntryPreparer {
   readonly isLong = isLongEntry;
@@ -90,6 +90,7 @@ export class LongWrites implements LongEntryPreparer {
         execArgv: [],
       });
     this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
+    store.onFileReplaced(() => this.#thread.retire());
   }
 
   /** Prepares a committed entry. If this rejects, the store applies it unprepared. */

@@ -25,19 +25,24 @@ const checkRow: CheckRow = (table, key, row) => {
 
 export const FILE_CHECKS: CheckOptions = { checkRow, tables: Object.values(TABLE_NAMES).flat() };
 
+const REPLACED = new KvStoreError("closed", "A compaction has replaced the data file.");
+
 /** Rejects with `damaged`, or with `closed` once the file is. Writes may go on meanwhile. */
 export async function scrubFile(lmdb: LmdbFile, dir: string, pace: Pace): Promise<void> {
+  const { meta } = lmdb;
   const whileOpen: Pace = async (progress) => {
     await pace(progress);
     lmdb.assertOpen();
+    if (lmdb.meta !== meta) throw REPLACED;
   };
   try {
     lmdb.assertOpen();
     // The pages come first, since the other checks read through LMDB's map, where a bad page may raise a signal.
-    await scrubLmdbFile(dir, lmdb.meta, partOf(whileOpen, 0, 0.9), FILE_CHECKS);
+    await scrubLmdbFile(dir, meta, partOf(whileOpen, 0, 0.9), FILE_CHECKS);
     checkMetadata(lmdb.meta, dir);
     await checkExpiries(lmdb, whileOpen);
   } catch (error) {
+    if (error === REPLACED) return scrubFile(lmdb, dir, pace);
     throw lmdb.reported(error);
   }
 }

@@ -1,0 +1,61 @@
+/** `coracle compact`: returns the free space in the members' data files to their disks. */
+import { formatBytes } from "@coracle/backup";
+import { messageOf } from "@coracle/base";
+import type { CompactionOutcome } from "@coracle/base/integrity";
+import { nameOf } from "@coracle/kube";
+import { compactMember } from "../compaction.ts";
+import { connect, type OfficialConfig, officialConfig } from "../connect.ts";
+import { type DataPod, dataPodsOf } from "../data-pods.ts";
+import { podsOf } from "../deployment.ts";
+import { CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { table } from "../format-table.ts";
+import { targetFlags } from "../hints.ts";
+import { openMemberPort } from "../member-port.ts";
+import { timeoutOption } from "../options.ts";
+import { runStep, throttled } from "../progress.ts";
+import { findSystem } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
+
+type MemberOutcome = CompactionOutcome & { readonly name: string };
+
+export async function compact(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const timeoutMs = timeoutOption(call.options.timeout, 600);
+  const system = await findSystem(name);
+  const { compact: rule = { refusal: `${name} has no compaction (coracle.compact in its package.json).` } } = system;
+  if ("refusal" in rule) throw usageError(rule.refusal);
+  using kube = await connect(call);
+  const pods = dataPodsOf(rule, await podsOf(await findDeployment(kube, system)));
+  if (pods.length === 0)
+    throw new CliError(`No pod holds data. Bring the system up: coracle up ${name}${targetFlags(call)}`);
+  const config = await officialConfig(call);
+  const members: MemberOutcome[] = [];
+  // One at a time, since members may share a disk, or its bandwidth.
+  for (const pod of pods) members.push({ name: nameOf(pod.pod), ...(await compactPod(config, pod, timeoutMs)) });
+  call.output.result({ system: name, members }, () => compactionText(members));
+  if (members.some((member) => "failure" in member)) process.exitCode = 1;
+}
+
+const compactPod = (config: OfficialConfig, pod: DataPod, timeoutMs: number): Promise<CompactionOutcome> =>
+  runStep(`Compact ${nameOf(pod.pod)}`, async (report) => {
+    const port = await openMemberPort(config, pod, "compaction").catch(messageOf);
+    if (typeof port === "string") return { failure: `It could not be reached: ${port}` };
+    return compactMember(port, { timeoutMs, onProgress: throttled(report) }).finally(port.close);
+  });
+
+export function compactionText(members: readonly MemberOutcome[]): string {
+  const done = members.filter((member) => "afterBytes" in member);
+  const rows = done.map(({ name, beforeBytes, afterBytes, durationMs }) => [
+    name,
+    formatBytes(beforeBytes),
+    formatBytes(afterBytes),
+    `${(durationMs / 1000).toFixed(1)} s`,
+  ]);
+  const returned = done.reduce((sum, { beforeBytes, afterBytes }) => sum + beforeBytes - afterBytes, 0);
+  const summary = `Compacted ${done.length} of ${members.length} members, which returned ${formatBytes(Math.max(0, returned))}.`;
+  return [
+    ...(done.length > 0 ? [table([["POD", "BEFORE", "AFTER", "TOOK"], ...rows]), ""] : []),
+    summary,
+    ...members.flatMap((member) => ("failure" in member ? `  ${member.name}: ${member.failure}` : [])),
+  ].join("\n");
+}
