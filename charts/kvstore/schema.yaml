@@ -16,6 +16,7 @@ externalAccess.type: { enum: [LoadBalancer, NodePort] }
 externalAccess.host: { type: string, pattern: "^([A-Za-z0-9.:-]|[{]pod[}])*$" }
 readService: service
 sentinelService: service
+backup.cronJob.minKeep: { type: integer, minimum: 1 }
 backup.cronJob.size: quantity
 backup.cronJob.resources: resources
 migration.resources: resources

@@ -95,6 +95,8 @@ backup:
     enabled: true
     schedule: "0 2 * * *"
     keep: 7
+    # If the volume is too full for a new copy, the oldest make room, but never this many of the newest.
+    minKeep: 2
     size: 50Gi
     # Default: the members' class.
     storageClass: ""

@@ -141,6 +141,17 @@ const fullDisk = (claim: string): Series[] =>
     values,
   }));
 
+/** A CronJob that was last scheduled at second 60, and a failed Job of it. */
+const nightly = (name: string, { failedAt = 0, nextAt = 86_460 }): Series[] => [
+  ...pod("kvstore", `shop/${name}`, primary),
+  ...Object.entries({
+    [`kube_cronjob_status_last_schedule_time{namespace="shop", cronjob="${name}-backup"}`]: 60,
+    [`kube_cronjob_next_schedule_time{namespace="shop", cronjob="${name}-backup"}`]: nextAt,
+    [`kube_job_created{namespace="shop", job_name="${name}-backup-29"}`]: failedAt,
+    [`kube_job_failed{namespace="shop", job_name="${name}-backup-29", condition="true"}`]: 1,
+  }).map(([series, value]) => ({ series, values: `${value}x20` })),
+];
+
 const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
   kvstore: [
     {
@@ -151,6 +162,14 @@ const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
       ],
       alerts: ["KvstoreWaitsForBackup shop/cache"],
     },
+    ...["kvstore", "cache"].flatMap((name) => {
+      const alerts = [`KvstoreNightlyBackupFailing shop/${name}`];
+      return [
+        { name: `${name} failed tonight`, series: nightly(name, { failedAt: 61 }), alerts },
+        { name: `${name} failed the night before`, series: nightly(name, { failedAt: 1 }), alerts: [] },
+        { name: `${name} has missed a night`, series: nightly(name, { failedAt: 1, nextAt: -7200 }), alerts },
+      ];
+    }),
     { name: "a shard is removed", series: [...shard(0), ...shard(1, 3)], alerts: [] },
     { name: "shard 0 is gone", series: [...shard(0, 3), ...shard(1)], alerts: ["KvstoreNoPrimary shop/cache"] },
     {

@@ -15,7 +15,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
-      activeDeadlineSeconds: 3600
+      activeDeadlineSeconds: 21600
       template:
         metadata:
           {{- include "common.podMetadata" (dict "root" . "app" "kvstore-backup") | nindent 10 }}
@@ -26,7 +26,7 @@ spec:
           containers:
             - name: backup
               {{- include "kvstore.container" . | nindent 14 }}
-              args: [backup, /backup, --keep, "{{ int $cronJob.keep }}", --from-replica, --host, {{ .Installation }}-headless, --port, "5555"]
+              args: [backup, /backup, --keep, "{{ int $cronJob.keep }}", --min-keep, "{{ int $cronJob.minKeep }}", --from-replica, --host, {{ .Installation }}-headless, --port, "5555"]
               env:
                 {{- include "common.env" . | nindent 16 }}
                 {{- include "kvstore.clientEnv" . | nindent 16 }}

@@ -16,7 +16,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
-      activeDeadlineSeconds: 3600
+      activeDeadlineSeconds: 21600
       template:
         metadata:
           # Not `app: kvstore`, because members find each other by that label.
@@ -36,7 +36,9 @@ spec:
             - name: backup
               image: coracle/kvstore:0.3.0
               imagePullPolicy: IfNotPresent
-              args: ["backup", "/backup", "--keep", "7", "--from-replica", "--host", "kvstore-headless", "--port", "5555"]
+              # Seven nights fit while a backup takes up to an eighth of backup-pvc, and three up to a third.
+              args:
+                ["backup", "/backup", "--keep", "7", "--min-keep", "2", "--from-replica", "--host", "kvstore-headless", "--port", "5555"]
               env:
                 - name: KVSTORE_PASSWORD
                   valueFrom:

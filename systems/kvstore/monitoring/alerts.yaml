@@ -196,6 +196,31 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: No agent reports a backup."
           action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} says whether a destination is set, and why its agent fails."
           runbook: docs/guides/monitoring.md#no-backups
+      # Needs kube-state-metrics. A CronJob's time of its last success won't do: without a history of successful Jobs,
+      # older versions of Kubernetes don't always set it.
+      - alert: KvstoreNightlyBackupFailing
+        expr: |
+          (
+            # The Job of the last scheduled time has failed.
+            max by (namespace, installation) (label_replace(
+              kube_job_created{job_name=~".+-backup-[0-9]+"} and on (namespace, job_name) kube_job_failed{condition="true"} == 1,
+              "installation", "$1", "job_name", "kvstore-backup-[0-9]+|(.+)-backup-[0-9]+"
+            )) >= max by (namespace, installation) (label_replace(
+              kube_cronjob_status_last_schedule_time{cronjob=~".+-backup"},
+              "installation", "$1", "cronjob", "kvstore-backup|(.+)-backup"
+            ))
+            # A Job was due two hours ago, and has not begun.
+            or max by (namespace, installation) (label_replace(
+              time() - kube_cronjob_next_schedule_time{cronjob=~".+-backup"},
+              "installation", "$1", "cronjob", "kvstore-backup|(.+)-backup"
+            )) > 7200
+          ) and on (namespace, installation) kvstore_is_primary
+        for: 3m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The last nightly backup has failed, or is two hours late."
+          action: "kubectl -n {{ $labels.namespace }} create job backup-now --from=cronjob/{{ or $labels.installation `kvstore` }}-backup tries again, and its log says what to change."
+          runbook: docs/guides/kvstore-troubleshooting.md#kvstorenightlybackupfailing
       - alert: KvstoreBackupTooOld
         expr: |
           time() - (max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="kvstore"}) > 0)

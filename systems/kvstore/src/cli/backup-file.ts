@@ -1,7 +1,7 @@
 /** Backup files: their names, and checks that a file is complete and unaltered. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
+import { readdir, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { readText } from "@coracle/base/text";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
@@ -15,6 +15,8 @@ import { keysIn } from "./snapshot-keys.ts";
 
 const SUFFIX = ".kvbackup";
 export const PARTIAL = ".partial";
+/** An empty file with this suffix marks a backup that may be removed to make room for a newer one. */
+export const EXPENDABLE = ".expendable";
 
 /**
  * The prefix of a backup's file name. `replaced`: what `restore --replace` has replaced. `incomplete`: some slots are
@@ -40,6 +42,18 @@ export const backupName = (
 export async function listBackups(dir: string, kind: BackupKind, format: BackupFormat = "kvstore"): Promise<string[]> {
   const name = new RegExp(`^${kind}-\\d{8}T\\d{6}Z-e\\d+-i\\d+\\${suffixOf(format)}$`);
   return (await readdir(dir)).filter((file) => name.test(file)).sort();
+}
+
+export async function removeBackup(dir: string, name: string): Promise<void> {
+  for (const suffix of ["", ".sha256", EXPENDABLE]) await rm(join(dir, name + suffix), { force: true });
+}
+
+/** Removes the partial files that nobody has written for `idleMs`. */
+export async function removeAbandoned(dir: string, idleMs: number): Promise<void> {
+  for (const name of await readdir(dir)) {
+    const info = name.endsWith(PARTIAL) ? await stat(join(dir, name)).catch(() => undefined) : undefined;
+    if (info && Date.now() - info.mtimeMs > idleMs) await rm(join(dir, name), { force: true });
+  }
 }
 
 /**

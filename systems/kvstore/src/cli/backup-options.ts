@@ -10,6 +10,11 @@ export interface BackupOptions {
   readonly dir: string;
   /** How many backups to keep, including this one. */
   readonly keep: number;
+  /**
+   * Lets this backup be removed before its time, if a later one needs the room. And lets it remove such backups itself,
+   * but never one of the newest `minKeep`. Default: none is removed early.
+   */
+  readonly minKeep?: number | undefined;
   /** Copy an in-sync replica, so that the primary has no extra load. `target.host` must then stand for all members. */
   readonly fromReplica?: boolean;
   /** With shards: go on without the slots that no reachable shard has. Such a backup is of the kind `incomplete`. */

@@ -1,9 +1,10 @@
 /** `kvstore backup`: writes a consistent copy of all data, visible only once complete, and keeps the newest few. */
 import { createHash } from "node:crypto";
-import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, open, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { freeBytesOn } from "@coracle/base/disk";
 import { renameDurably } from "@coracle/base/files";
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, systemCode } from "../errors.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import type { SlotRanges } from "../shards/slot.ts";
@@ -12,11 +13,15 @@ import {
   type BackupKind,
   backupName,
   checkContent,
+  EXPENDABLE,
   hasKeys,
   listBackups,
   PARTIAL,
+  removeAbandoned,
+  removeBackup,
 } from "./backup-file.ts";
 import type { BackupOptions } from "./backup-options.ts";
+import { makeRoom, noRoom } from "./backup-room.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
 import { snapshotOfShards } from "./shards/backup.ts";
@@ -32,21 +37,27 @@ export interface BackupResult {
   readonly sizeBytes: number;
   readonly sha256: string;
   readonly removed: readonly string[];
+  /** The backups that were removed beforehand to make room, if any. */
+  readonly displaced?: readonly string[];
   /** The slots whose keys it lacks. */
   readonly missing: SlotRanges;
   /** Why the members that were tried first could not be copied, if any. */
   readonly failures?: readonly string[];
 }
 
-export function describeBackup({ file, from, keys, sizeBytes, removed, missing }: BackupResult): string {
+export function describeBackup({ file, from, keys, sizeBytes, removed, displaced, missing }: BackupResult): string {
   const gone = removed.length > 0 ? `; removed ${removed.join(", ")}` : "";
   const lines = [
     `${file}: ${keys} keys, ${sizeBytes} bytes, from ${from}${gone}`,
+    ...displacedLines(displaced),
     keys === 0 && "This backup is empty. It displaces no backup that has keys.",
     missing.length > 0 && `It lacks the keys of the slots ${missing.map((range) => range.join("-")).join(", ")}.`,
   ];
   return lines.filter(Boolean).join("\n");
 }
+
+const displacedLines = (names: readonly string[] = []): string[] =>
+  names.length > 0 ? [`Removed to make room: ${names.join(", ")}. To keep more backups, enlarge the volume.`] : [];
 
 /** A partial file that is older than this is left over from an interrupted backup. */
 const ABANDONED_MS = 24 * 3600_000;
@@ -57,25 +68,41 @@ const ABANDONED_MS = 24 * 3600_000;
  */
 export async function backup(options: BackupOptions): Promise<BackupResult> {
   const sources = new SnapshotSources(options.onBytes);
+  const displaced: string[] = [];
   for (;;) {
     const { failures } = sources;
     try {
-      return { ...(await backupFrom(sources, options)), ...(failures.length > 0 && { failures }) };
-    } catch (cause) {
+      const result = await backupFrom(sources, options, displaced);
+      return { ...result, ...(failures.length > 0 && { failures }), ...(displaced.length > 0 && { displaced }) };
+    } catch (error) {
       if (options.fromReplica && sources.failures.length > failures.length) continue;
-      if (failures.length === 0 || !(cause instanceof KvStoreError)) throw cause;
-      throw new KvStoreError(cause.code, [...failures, cause.message].join("\n"), { cause });
+      const cause = await explained(error, options);
+      const notes = [...failures, ...displacedLines(displaced)];
+      if (notes.length === 0 || !(cause instanceof KvStoreError)) throw cause;
+      throw new KvStoreError(cause.code, [...notes, cause.message].join("\n"), { cause });
     }
   }
 }
 
-async function backupFrom(sources: SnapshotSources, options: BackupOptions): Promise<BackupResult> {
-  const { dir, keep, fromReplica = false, format = "kvstore", now = new Date() } = options;
+/** The disk may fill up although there was room, and the size of a dump for Redis is not known beforehand. */
+async function explained(error: unknown, options: BackupOptions): Promise<unknown> {
+  if (systemCode(error) !== "ENOSPC") return error;
+  const freeBytes = await freeBytesOn(options.dir).catch(() => 0);
+  return noRoom(options, `It did not fit into ${options.dir}, which has`, freeBytes, error);
+}
+
+/** Adds the backups that it removes for room to `displaced`. */
+async function backupFrom(
+  sources: SnapshotSources,
+  options: BackupOptions,
+  displaced: string[],
+): Promise<BackupResult> {
+  const { dir, keep, minKeep, fromReplica = false, format = "kvstore", now = new Date() } = options;
   const target = fromReplica ? await findReplica(options.target, sources.isUsable) : options.target;
   await mkdir(dir, { recursive: true });
-  await using source = (await readLayout(target))
-    ? await snapshotOfShards(sources, { ...options, target })
-    : await sources.open(target);
+  const layout = await readLayout(target);
+  if (format === "kvstore") displaced.push(...(await makeRoom(sources, { ...options, target }, layout)));
+  await using source = layout ? await snapshotOfShards(sources, { ...options, target }) : await sources.open(target);
   const { from, missing } = source;
   const kind = missing.length > 0 ? "incomplete" : (options.kind ?? "kvstore");
   const file = join(dir, backupName(kind, now, String(source.epoch), String(source.index), format));
@@ -84,6 +111,7 @@ async function backupFrom(sources: SnapshotSources, options: BackupOptions): Pro
     const written = await (format === "rdb" ? writeDump : writeChecked)(partial, source.chunks, options.rdbFor);
     // Write the checksum first, so that every backup with its final name has one.
     await writeFile(`${file}.sha256`, `${written.sha256}  ${basename(file)}\n`, { flush: true });
+    if (minKeep !== undefined) await writeFile(file + EXPENDABLE, "");
     await renameDurably(partial, file);
     return { file, from, missing, ...written, removed: await prune(dir, keep, kind, format, [file]) };
   } catch (error) {
@@ -151,15 +179,7 @@ export async function prune(
     ((await hasKeys(join(dir, name))) ? filled : empty).push(name);
   const oldest = [...filled.slice(0, -keep), ...empty.slice(0, -keep)];
   const surplus = oldest.filter((name) => !spared.some((file) => basename(file) === name));
-  for (const name of surplus) {
-    await rm(join(dir, name), { force: true });
-    await rm(join(dir, `${name}.sha256`), { force: true });
-  }
-  for (const name of await readdir(dir)) if (name.endsWith(PARTIAL)) await removeAbandoned(join(dir, name));
+  for (const name of surplus) await removeBackup(dir, name);
+  await removeAbandoned(dir, ABANDONED_MS);
   return surplus;
-}
-
-async function removeAbandoned(path: string): Promise<void> {
-  const info = await stat(path).catch(() => undefined);
-  if (info && Date.now() - info.mtimeMs > ABANDONED_MS) await rm(path, { force: true });
 }

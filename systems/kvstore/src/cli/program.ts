@@ -118,6 +118,11 @@ function addBackup(command: Command): void {
     .command("backup <folder>")
     .description("write a consistent, verified copy of all data to a folder")
     .option("--keep <n>", "how many backups to keep in the folder", parsePositive, 7)
+    .option(
+      "--min-keep <n>",
+      "if the disk is too full, remove old backups that were made with this option, but never the newest n",
+      parsePositive,
+    )
     .option("--from-replica", "copy from an in-sync replica behind --host, and from the primary only if there is none")
     .option("--allow-missing-slots", "if a shard is lost, copy the others, and name the slots that are missing")
     .addOption(

@@ -9,6 +9,8 @@ import { callOnce, formatReply, type Target } from "../client/client.ts";
  */
 export type MemberStatus = Omit<LogStatus, "staleMs"> & {
   readonly keys: number;
+  /** What the data takes in its file and in memory; a backup is smaller. Absent before 0.3.0. */
+  readonly usedBytes?: number;
   readonly isImporting?: true;
   readonly pid: number;
   readonly staleMs: number | null;

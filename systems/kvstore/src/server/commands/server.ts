@@ -3,6 +3,7 @@
 import type { LogStatus } from "@coracle/lease-log";
 import { messageOf } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
+import { usedBytesOf } from "../../store/pages.ts";
 import { checkIntact } from "../access.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
@@ -79,6 +80,7 @@ const statusJson = ({ server }: Session): Reply =>
     blocked: writesBlocked(server.backend),
     isImporting: server.backend.store.isImporting || undefined,
     keys: server.backend.store.count().size,
+    usedBytes: usedBytesOf(server.backend.store.use) + server.backend.store.use.pendingBytes,
     pid: process.pid,
   });
 
