@@ -64,6 +64,10 @@ export function bitcoinAddress(settings: BitcoinSettings, env = process.env): Bi
   return { url, credentials: async () => (cookie ? readSecret(cookie, "cookie") : `${user}:${await passwordNow()}`) };
 }
 
+/** The manifests name a Bitcoin node even where none is installed. Then they have no password for it. */
+export const hasCredentials = (settings: BitcoinSettings, env = process.env): boolean =>
+  Boolean(settings["bitcoin.cookie"] || env.BITCOIN_PASSWORD || env.BITCOIN_PASSWORD_FILE);
+
 /** For commands that can't do without Bitcoin. Throws `usage` if no node is configured. */
 export function requireBitcoinAddress(settings: BitcoinSettings): BitcoinAddress {
   const address = bitcoinAddress(settings);

@@ -27,10 +27,21 @@ const SCAN_TIMEOUT_MS = 3_600_000;
 const satoshisOf = (btc: number): bigint => BigInt(Math.round(btc * 1e8));
 
 /** A node runs one scan at a time. */
-export async function unspentAt(address: BitcoinAddress, ...scripts: readonly Bytes[]): Promise<readonly Unspent[]> {
+export const unspentAt = (address: BitcoinAddress, ...scripts: readonly Bytes[]): Promise<readonly Unspent[]> =>
+  scanUnspent(address, scripts);
+
+/** `unspentAt` that ends when the signal aborts. The node's scan then goes on. */
+export async function scanUnspent(
+  address: BitcoinAddress,
+  scripts: readonly Bytes[],
+  signal?: AbortSignal,
+): Promise<readonly Unspent[]> {
   const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
   const descriptors = scripts.map((script) => `raw(${Buffer.from(script).toString("hex")})`);
-  const scan = (await call("scantxoutset", ["start", descriptors])) as { success: boolean; unspents: Scanned[] };
+  const scan = (await call("scantxoutset", ["start", descriptors], signal)) as {
+    success: boolean;
+    unspents: Scanned[];
+  };
   if (!scan.success)
     throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
   return scan.unspents.map(({ txid, vout: index, height, amount, scriptPubKey, coinbase = false }) => ({

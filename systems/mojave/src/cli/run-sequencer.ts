@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { Quarantine } from "@coracle/base/integrity";
 import { type HealthServer, runPod } from "@coracle/pod";
-import { bitcoinAddress } from "../bitcoin/access.ts";
+import { bitcoinAddress, hasCredentials } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
 import { NO_CONTRACT } from "../bridge/preconditions.ts";
@@ -49,7 +49,11 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const restart = (reason: string) => {
     restartReason = reason;
   };
-  const member = await openMember({ settings, network, host, health, restart, metrics: metrics.log, logger });
+  const mayBeOnBitcoin = hasCredentials(settings) && (key !== undefined || settings.custody !== undefined);
+  const member = await openMember({
+    ...{ settings, network, host, health, restart, mayBeOnBitcoin, logger },
+    metrics: metrics.log,
+  });
   const { sequencer } = member;
 
   const tasks = leaderTasks({ ...member, settings, network, logger });

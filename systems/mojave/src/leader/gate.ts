@@ -4,7 +4,8 @@
  * The gate is closed when the process starts, because only then can the disk have been swapped. It opens for good
  * - once the leader has read Bitcoin to its tip, for commitments and for takeovers;
  * - once a standby has followed a leader that makes blocks, so a failover waits for no Bitcoin node;
- * - if the rollup has never reached Bitcoin, and the node can't be read: manifests name one even where none runs;
+ * - if the rollup has never reached Bitcoin, and the node can't be read: manifests name one even where none runs.
+ *   Not so while it `mayBeEmptied`;
  * - if the node can't be read after a forced restore, which gives up whatever Bitcoin has.
  *
  * So losing the Bitcoin node stops no running rollup. What the leader finds there stops it at any time, by a record
@@ -21,18 +22,31 @@ const WAITING =
 
 export type Reading = "commitments" | "takeovers";
 
+export interface GateOptions {
+  /**
+   * Whether the disk is empty although Bitcoin may have the rollup: the operator has supplied its key or its vault, and
+   * credentials for the node. Default: false.
+   */
+  readonly mayBeEmptied?: () => boolean;
+  /** The monotonic clock, in milliseconds. */
+  readonly now?: () => number;
+}
+
 export class BitcoinGate {
   readonly #records: Records;
   readonly #hasBitcoin: boolean;
+  readonly #mayBeEmptied: () => boolean;
   readonly #now: () => number;
   /** What the leader has yet to read, each with what has kept it from that. */
   readonly #unread = new Map<Reading, string | undefined>();
   #firstAskedAt: number | undefined;
 
-  /** Without a Bitcoin node, the gate is open. `now` is the monotonic clock, in milliseconds. */
-  constructor(records: Records, hasBitcoin: boolean, now = () => performance.now()) {
+  /** Without a Bitcoin node, the gate is open. */
+  constructor(records: Records, hasBitcoin: boolean, options: GateOptions = {}) {
+    const { mayBeEmptied = () => false, now = () => performance.now() } = options;
     this.#records = records;
     this.#hasBitcoin = hasBitcoin;
+    this.#mayBeEmptied = mayBeEmptied;
     this.#now = now;
     if (hasBitcoin) this.#unread.set("commitments", undefined).set("takeovers", undefined);
   }
@@ -79,7 +93,7 @@ export class BitcoinGate {
     const isSilent = obstacle !== undefined || this.#now() - this.#firstAskedAt > FIRST_ANSWER_MS;
     const order = orderIn(this.#records);
     const isForced = "openUntil" in order && Date.now() <= order.openUntil && this.#unread.get("commitments");
-    if (!isForced && (!isSilent || hasReachedBitcoin(this.#records)))
+    if (!isForced && (!isSilent || hasReachedBitcoin(this.#records) || this.#mayBeEmptied()))
       return obstacle ? `${WAITING}. ${obstacle}` : WAITING;
     this.open();
     return undefined;

@@ -15,7 +15,7 @@ import { rememberPeers } from "./node-files.ts";
 import { guardSequencer, openSequencer, type Sequencer, type SequencerOptions } from "./open.ts";
 import type { SequencerSettings } from "./settings.ts";
 
-export interface MemberOptions extends Pick<SequencerOptions, "restart"> {
+export interface MemberOptions extends Pick<SequencerOptions, "restart" | "mayBeOnBitcoin"> {
   readonly health: HealthServer;
   readonly settings: SequencerSettings;
   readonly network: Network;
@@ -64,6 +64,7 @@ export async function openMember(options: MemberOptions): Promise<Member> {
     forward: forwardTo(addressOf),
     rpcUrlOf: addressOf,
     bitcoin: bitcoinAddress(settings),
+    mayBeOnBitcoin: options.mayBeOnBitcoin,
     isFull: () => disk.isFull,
     metrics: { ...metrics, inSyncChanged: warnWhenAlone(environment.id, logger) },
   };

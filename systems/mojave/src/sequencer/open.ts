@@ -55,6 +55,8 @@ export interface SequencerOptions
   /** Returns the address of another sequencer's JSON-RPC. */
   readonly rpcUrlOf?: (id: string) => string | undefined;
   readonly bitcoin?: BitcoinAddress | undefined;
+  /** Whether Bitcoin may have this rollup even if the disk is empty. Default: false. */
+  readonly mayBeOnBitcoin?: boolean | undefined;
   /** How many of the newest blocks to keep at least. Default: all. */
   readonly retainedBlocks?: number | undefined;
   /** Maximum number of blocks per batch. Default: 256. */
@@ -163,7 +165,8 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       timing: { bootstrapWaitMs: Infinity, ...options.timing },
     });
     openedLog = log;
-    const gate = new BitcoinGate(records, options.bitcoin !== undefined);
+    const mayBeEmptied = () => options.mayBeOnBitcoin === true && chain.head.number === 0n;
+    const gate = new BitcoinGate(records, options.bitcoin !== undefined, { mayBeEmptied });
     openOnceFollowing(gate, log, chain);
     const submission = new Submission({ ...options, node, log, records, gate });
     const deposits = new DepositService({

@@ -1,10 +1,12 @@
 /** Builds the list of background tasks that a sequencer runs while it is the leader. */
 
+import { fromHex } from "@coracle/evm";
 import { type Logger, podIdentity } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
 import { connectBitcoin, findLag, newestBlockTime } from "../bitcoin/client.ts";
+import { scanUnspent } from "../bitcoin/utxos.ts";
 import { connectSigner } from "../custody/client.ts";
-import { checkCustody } from "../custody/setting.ts";
+import { checkCustody, scriptsOf } from "../custody/setting.ts";
 import { createSignerCheck } from "../custody/signer-check.ts";
 import { createCustodyBridge } from "../custody/task.ts";
 import { isUpgrading } from "../deposits/service.ts";
@@ -109,7 +111,11 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
   const { "bitcoin.confirmations": confirmations, "bitcoin.maxFeeRate": maxFeeRate } = settings;
   return [
     createTestCoins(address),
-    createCommitter({ bitcoin, confirmations, maxFeeRate, gate, findLag: () => findLag(address), site: currentSite() }),
+    createCommitter({
+      ...{ bitcoin, confirmations, maxFeeRate, gate, findLag: () => findLag(address), site: currentSite() },
+      unspentAt: (scripts, signal) => scanUnspent(address, scripts, signal),
+      vaults: scriptsOf(settings.custody).map((script) => fromHex(script)),
+    }),
     createForcedTask(bitcoin, undefined, gate, () => findLag(address)),
     createSignerCheck(settings["signer.urls"] ?? []),
     createCustodyBridge({

@@ -27,6 +27,9 @@ export interface ForeignCommitment {
   readonly isMined: boolean;
 }
 
+/** Stands for the commitments of a rollup whose key is unknown, and whose coins are in the vault. */
+export const USED_VAULT: ForeignCommitment = { id: "vault", isMined: true };
+
 /** Where a sequencer runs in Kubernetes. */
 export interface Site {
   readonly namespace: string;
@@ -92,7 +95,7 @@ export const changesOfRestore = (isForced: boolean, nowMs: number): readonly Rec
   isForced ? orderReplacement(nowMs) : [recordNames.replaceOrder, undefined],
 ];
 
-export const locationOf = ({ namespace, lease }: Site): string => `${namespace}/${lease}`;
+export const locationOf = ({ namespace, lease }: Pick<Site, "namespace" | "lease">): string => `${namespace}/${lease}`;
 
 /** Why the sequencers must stop, and what to do. Undefined if they may go on. */
 export function decideStop({ records, height, foreign, lacksRotation, site }: AuthorityFacts): string | undefined {
@@ -118,7 +121,11 @@ function lackText(foreign: ForeignCommitment, ownHeight: bigint, isNew: boolean,
   // Records without a ledger are of a rollup that began anew, or are from its very first seconds.
   if (isNew) {
     const restore = site ? `run coracle restore ${targetOf(site)}, or without a backup ` : "";
-    return `${where} has the blocks of an earlier rollup with this key. ${NOTHING_MADE} To go on with that rollup, ${restore}see mojave-sequencer rebuild --help. To begin another, use a new key.`;
+    const trace =
+      foreign === USED_VAULT
+        ? "coins of an earlier rollup in the vault of CUSTODY"
+        : "blocks of an earlier rollup with this key";
+    return `${where} has the ${trace}. ${NOTHING_MADE} To go on with that rollup, ${restore}see mojave-sequencer rebuild --help. To begin another, empty the disks, and use a new key and a new vault.`;
   }
   const found =
     height === undefined

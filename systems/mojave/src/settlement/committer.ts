@@ -6,11 +6,13 @@
  * again. That is how the committer handles low fees, reorganisations, and leaders that died in the middle.
  */
 
+import type { Bytes } from "@coracle/evm";
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
+import type { Unspent } from "../bitcoin/utxos.ts";
 import type { BitcoinGate } from "../leader/gate.ts";
 import { generationOf } from "../leader/key-history.ts";
 import { keyAt, sealingOf } from "../leader/rotation.ts";
@@ -34,6 +36,9 @@ export interface CommitterOptions {
   /** Says why the node may lack the newest blocks. Asked only while the gate is closed. */
   readonly findLag?: (() => Promise<string | undefined>) | undefined;
   readonly site?: Site | undefined;
+  /** Searches the node's unspent outputs for an earlier rollup with the same key, or with one of the `vaults`. */
+  readonly unspentAt?: (scripts: readonly Bytes[], signal: AbortSignal) => Promise<readonly Unspent[]>;
+  readonly vaults?: readonly Bytes[];
 }
 
 export const DEFAULT_CONFIRMATIONS = 6;
@@ -61,13 +66,14 @@ export function walletOf(term: Pick<Term, "key" | "records">, chain: string): Wa
 
 export function createCommitter(options: CommitterOptions): LeaderTask {
   const { confirmations = DEFAULT_CONFIRMATIONS, maxFeeRate = DEFAULT_MAX_FEE_RATE } = options;
-  const { pollMs = DEFAULT_POLL_MS, gate, findLag, site } = options;
-  const submitterOptions = { confirmations, maxFeeRate, site, onAgreed: () => gate?.hasRead("commitments") };
+  const { pollMs = DEFAULT_POLL_MS, gate, findLag, site, vaults = [] } = options;
+  const submitterOptions = { confirmations, maxFeeRate, site, vaults, onAgreed: () => gate?.hasRead("commitments") };
   return {
     name: "committer",
     isVital: false,
     async run(term) {
       const bitcoin = onSameChain(options.bitcoin, term);
+      const unspentAt = async (scripts: readonly Bytes[]) => (await options.unspentAt?.(scripts, term.signal)) ?? [];
       let submitter: CommitmentSubmitter | undefined;
       const round = async (): Promise<string | undefined> => {
         const replaced = textIn(term.records, recordNames.replaced);
@@ -76,7 +82,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
         if (lag) return `The Bitcoin node may be behind: ${lag}. Let it catch up, or set BITCOIN_URL to another.`;
         if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
-          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), submitterOptions);
+          submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), { ...submitterOptions, unspentAt });
         }
         return submitter.round();
       };

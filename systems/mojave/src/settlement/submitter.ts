@@ -3,7 +3,7 @@
  * commit and reveal pairs that `plan.ts` and `decide.ts` choose, and broadcasts them. Lives for one term and one key.
  */
 
-import type { Bytes } from "@coracle/evm";
+import { addressOfKey, type Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
 import { type Bitcoin, type BitcoinTip, TEST_CHAINS } from "../bitcoin/client.ts";
 import { BitcoinError, refusalKind } from "../bitcoin/errors.ts";
@@ -20,7 +20,7 @@ import {
   waitFor,
 } from "../fees/wait.ts";
 import { generationOf } from "../leader/key-history.ts";
-import { keyHistoryIn } from "../leader/rotation.ts";
+import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames, textIn } from "../records/names.ts";
 import {
@@ -35,6 +35,7 @@ import {
 import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
 import { type Decision, decide, endsWithCommit, type Refusal, type SignDecision } from "./decide.ts";
+import { type EarlierRollupSources, findEarlierRollup } from "./earlier-rollup.ts";
 import {
   type CommitterLedger,
   decodeLedger,
@@ -59,7 +60,7 @@ import { lentCoins } from "./reserve.ts";
 import { findWallet, type Wallet } from "./sign.ts";
 import { foreignInMempool } from "./unconfirmed.ts";
 
-export interface SubmitterOptions {
+export interface SubmitterOptions extends Partial<Pick<EarlierRollupSources, "unspentAt" | "vaults">> {
   readonly confirmations: number;
   readonly maxFeeRate: number;
   /** At the very first start, the height from which to look for the committer's coins. Default: 1000 below the tip. */
@@ -95,6 +96,7 @@ export class CommitmentSubmitter {
   readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
   #lastRecorded: CommitterLedger | undefined;
+  #earlierRollup: readonly ForeignCommitment[] | undefined;
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
@@ -126,7 +128,7 @@ export class CommitmentSubmitter {
   async round(): Promise<string | undefined> {
     const { ledger, unconfirmed, tip } = await this.#read();
     if (tip.height < heightOf(ledger)) return this.#nodeIsBehind(ledger, tip);
-    const stop = await this.#judge(ledger, unconfirmed);
+    const stop = await this.#judge(ledger, [...(await this.#findEarlierRollup(ledger)), ...unconfirmed]);
     if (!stop) this.#options.onAgreed?.();
     if (!findWallet(this.#wallet, ledger.minedTransactions.at(-1)?.generation)) return OTHER_KEY;
     if (stop) return stop;
@@ -196,6 +198,18 @@ export class CommitmentSubmitter {
     return foreignInMempool({ bitcoin: this.#bitcoin, records, chain: chain.reader, ledger, ownEnd, hasSigned });
   }
 
+  /** Empty once a first ledger is recorded. */
+  async #findEarlierRollup({ coins }: CommitterLedger): Promise<readonly ForeignCommitment[]> {
+    const [{ records, chain, logger }, { unspentAt, vaults = [] }] = [this.#term, this.#options];
+    if (records.get(recordNames.settlement)) return [];
+    this.#earlierRollup ??= await findEarlierRollup({
+      ...{ bitcoin: this.#bitcoin, unspentAt, chain: chain.reader, wallet: this.#wallet.script, coins, logger },
+      account: addressOfKey(sealingOf(this.#term).key),
+      vaults: chain.head.number === 0n ? vaults : [],
+    });
+    return this.#earlierRollup;
+  }
+
   readonly #foreignAt = (mined: MinedTransaction | undefined): readonly ForeignCommitment[] =>
     [foreignTo(this.#term.chain.reader, mined?.unknownBatch, true) ?? []].flat();
 
@@ -204,17 +218,13 @@ export class CommitmentSubmitter {
   }
 
   /** Records whether the sequencers must stop, and resolves with the reason if so. */
-  async #judge(ledger: CommitterLedger, unconfirmed: readonly ForeignCommitment[]): Promise<string | undefined> {
+  async #judge(ledger: CommitterLedger, others: readonly ForeignCommitment[]): Promise<string | undefined> {
     const [{ records, record, chain, logger }, { site }] = [this.#term, this.#options];
     // The order also names the earlier ones, since a reorg may make any of them the last.
-    const bound = bindOrder(
-      records,
-      [...ledger.minedTransactions.flatMap(this.#foreignAt), ...unconfirmed],
-      Date.now(),
-    );
+    const bound = bindOrder(records, [...ledger.minedTransactions.flatMap(this.#foreignAt), ...others], Date.now());
     if (bound.length > 0) await record(bound);
     if (bound[0]?.[1]) logger.warn("commitments on Bitcoin will be replaced, as an operator has ordered");
-    const foreign = [...this.#foreignAt(ledger.minedTransactions.at(-1)), ...unconfirmed];
+    const foreign = [...this.#foreignAt(ledger.minedTransactions.at(-1)), ...others];
     const lacksRotation = this.#lacksRotation(ledger);
     const stop = decideStop({ records, height: chain.head.number, foreign, lacksRotation, site });
     if (!stop && ledger !== this.#lastRecorded) await this.#recordLedger(ledger);

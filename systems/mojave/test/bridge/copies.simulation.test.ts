@@ -15,13 +15,31 @@ it("no copy of the sequencers pays twice, or replaces a commitment without an or
     results.push(await run(seed));
     expect(results.at(-1).problem, `replay with SIM_FROM=${seed}`).toBeUndefined();
   }
-  const events = COUNT >= 24 ? ["stops", "paid", "depositions", "replaced"] : COUNT > 1 ? ["stops", "paid"] : [];
+  const events =
+    COUNT >= 24 ? ["stops", "paid", "signed", "depositions", "replaced"] : COUNT > 1 ? ["stops", "paid"] : [];
   for (const event of events)
     expect(
       results.some((result) => result[event] > 0),
       event,
     ).toBe(true);
 });
+
+it.skipIf(isQuickRun)(
+  "two of three signers keep sequencers that ignore a shortfall from paying twice",
+  { timeout: 600_000 },
+  async () => {
+    const mutation = { file: "src/bridge/payable.ts", from: "if (hasShortfall(records)) return [];", to: "" };
+    const broken = await loadBroken<{ run: typeof run }>(new URL("./sim/copies.ts", import.meta.url), [mutation]);
+    let refused = 0;
+    // These seeds have signers and forced restores.
+    for (let seed = 6; seed <= 72; seed += 6) {
+      const result = await broken.run(seed);
+      expect(result.problem, `seed ${seed}`).toBeUndefined();
+      refused += result.refused;
+    }
+    expect(refused).toBeGreaterThan(0);
+  },
+);
 
 describe.skipIf(isQuickRun)("the simulation detects sequencers", () => {
   // The last number is the step between seeds: every third has forced restores, and every fourth a takeover.

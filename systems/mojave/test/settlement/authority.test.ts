@@ -1,15 +1,19 @@
 /** Sequencers on an old disk, a copy of one, or a disk that has moved. */
 import { describe, expect, it, onTestFinished } from "vitest";
+import { BitcoinError } from "../../src/bitcoin/errors.ts";
 import { createForcedTask } from "../../src/forced/task.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { BitcoinGate } from "../../src/leader/gate.ts";
+import { calls } from "../../src/operator/calls.ts";
 import { catchUp } from "../../src/rebuild/catch-up.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { whyStopped } from "../../src/records/stop.ts";
+import { decodeCommand } from "../../src/sequencer/command.ts";
 import { openOnceFollowing } from "../../src/sequencer/inherit-gate.ts";
 import { changesOfRestore, decideStop, orderReplacement } from "../../src/settlement/authority.ts";
+import { settledHeight } from "../../src/settlement/status.ts";
 import { memoryRecords } from "../support/records.ts";
-import { NETWORK, openRollup } from "../support/rollup.ts";
+import { NETWORK, openRollup, WALLET } from "../support/rollup.ts";
 import { funded, settle } from "../support/settlement.ts";
 
 /** `old` is a snapshot of `original` from before its second commitment. */
@@ -85,6 +89,103 @@ it("a disk from another namespace stops until it is restored there", () => {
   expect(stopIn("test")).toBeUndefined();
 });
 
+describe("an operator's command", () => {
+  const run = async ({ records }, name: string, parameters = {}) => {
+    const propose = async (command) => ({ refused: void records.write(decodeCommand(command).changes) });
+    return calls[name]({ sequencer: { records, log: { propose, status: () => ({ role: "primary" }) } } }, parameters);
+  };
+  const at = (namespace: string) => ({ site: { namespace, lease: "leader", pod: "a-0" } });
+
+  it("replace-commitments needs stopped sequencers and --force, and then replaces what they lack", async () => {
+    const { old, bitcoin } = await begin();
+    await expect(run(old, "replace-commitments", { force: "true" })).rejects.toThrow("has not stopped");
+    await settle(old, bitcoin);
+    await expect(run(old, "replace-commitments")).rejects.toThrow("run this again with --force");
+    old.mine({ seconds: 7 });
+    old.prove();
+    expect([await settle(old, bitcoin), bitcoin.waiting]).toEqual([expect.stringContaining("to block 4"), []]);
+    await run(old, "replace-commitments", { force: "true" });
+    expect(await settle(old, bitcoin)).toBeUndefined();
+    bitcoin.mine();
+    await settle(old, bitcoin);
+    expect([whyStopped(old.records), settledHeight(old.records)]).toEqual([undefined, 3n]);
+  });
+
+  it("confirm-move lets moved disks go on at their new location, and no longer at the former", async () => {
+    await using rollup = await openRollup();
+    const bitcoin = funded();
+    expect(await settle(rollup, bitcoin, at("prod"))).toBeUndefined();
+    await expect(run(rollup, "confirm-move")).rejects.toThrow("has not stopped");
+    rollup.mine();
+    rollup.prove();
+    expect([await settle(rollup, bitcoin, at("new")), bitcoin.waiting]).toEqual([expect.stringMatching(/move$/), []]);
+    await run(rollup, "confirm-move");
+    expect(await settle(rollup, bitcoin, at("new"))).toBeUndefined();
+    expect(bitcoin.waiting).toHaveLength(2);
+    expect(await settle(rollup, bitcoin, at("prod"))).toContain("the Lease new/leader");
+  });
+
+  it("confirm-move does not let an old disk go on", async () => {
+    const { old, bitcoin } = await begin();
+    await settle(old, bitcoin, at("new"));
+    await run(old, "confirm-move");
+    expect(await settle(old, bitcoin, at("new"))).toContain("commitment to block 4");
+  });
+});
+
+describe("empty disks without a Lease", () => {
+  const VAULT = Buffer.from(`5120${"bb".repeat(32)}`, "hex");
+  const searching = (bitcoin) => ({ fromHeight: 100, unspentAt: async (scripts) => bitcoin.unspentAt(scripts) });
+  const refusing = (rpcCode: number) => ({
+    unspentAt: () => Promise.reject(new BitcoinError("error", "No scan.", { rpcCode })),
+  });
+
+  it("stop at a commitment of their key from before the blocks that they read", async () => {
+    const { bitcoin } = await begin();
+    await using empty = await openRollup();
+    expect(await settle(empty, bitcoin, searching(bitcoin))).toContain("blocks of an earlier rollup with this key");
+  });
+
+  it("stop if those blocks have only the last reveal, also without a search of unspent outputs", async () => {
+    const { bitcoin, commit } = await begin();
+    await commit();
+    await using empty = await openRollup();
+    // Without the commit's input, the reveal looks like one more coin.
+    const options = { fromHeight: (await bitcoin.tip()).height, ...refusing(-32601) };
+    expect(await settle(empty, bitcoin, options)).toContain("blocks of an earlier rollup with this key");
+  });
+
+  it("stop at coins in their vault, unless they have blocks and so may have given out its address", async () => {
+    const bitcoin = funded();
+    bitcoin.pay([{ satoshis: 5000n, script: VAULT }]);
+    bitcoin.mine();
+    await using empty = await openRollup();
+    const options = { ...searching(bitcoin), vaults: [VAULT] };
+    expect(await settle(empty, bitcoin, options)).toContain("coins of an earlier rollup in the vault");
+    empty.mine();
+    expect(await settle(empty, bitcoin, options)).toBeUndefined();
+  });
+
+  it("begin a rollup if the committer has only been funded, but not while another search runs", async () => {
+    const bitcoin = funded();
+    await using empty = await openRollup();
+    await expect(settle(empty, bitcoin, refusing(-8))).rejects.toThrow("No scan.");
+    expect(bitcoin.unspentAt([WALLET.script])).toHaveLength(1);
+    expect(await settle(empty, bitcoin, { ...searching(bitcoin), vaults: [VAULT] })).toBeUndefined();
+  });
+
+  it("wait for a Bitcoin node that syncs or is silent, if it may have their rollup", () => {
+    let now = 0;
+    const gate = new BitcoinGate(memoryRecords(), true, { mayBeEmptied: () => true, now: () => now });
+    expect(gate.whyHeld()).toBeDefined();
+    now = 60_000;
+    gate.cannotRead("commitments", "It is still fetching the chain.");
+    expect(gate.whyHeld()).toContain("still fetching");
+    for (const reading of ["commitments", "takeovers"] as const) gate.hasRead(reading);
+    expect(gate.whyHeld()).toBeUndefined();
+  });
+});
+
 describe("the gate", () => {
   const reached = () => {
     const records = memoryRecords();
@@ -139,7 +240,7 @@ describe("the gate", () => {
   it("is open without a Bitcoin node, and for a rollup that has never reached the one that it names", () => {
     expect(new BitcoinGate(reached(), false).whyHeld()).toBeUndefined();
     let now = 0;
-    const [refused, silent] = [1, 2].map(() => new BitcoinGate(memoryRecords(), true, () => now));
+    const [refused, silent] = [1, 2].map(() => new BitcoinGate(memoryRecords(), true, { now: () => now }));
     refused.cannotRead("commitments", "No node answers.");
     expect([refused.whyHeld(), silent.whyHeld()]).toEqual([undefined, expect.any(String)]);
     now = 6_000;

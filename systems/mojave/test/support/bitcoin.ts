@@ -3,7 +3,7 @@
  * blocks can be undone.
  */
 import { randomBytes } from "node:crypto";
-import type { Bytes } from "@coracle/evm";
+import { areEqual, type Bytes } from "@coracle/evm";
 import { RawTx } from "@scure/btc-signer";
 import {
   type BitcoinBlock,
@@ -127,6 +127,18 @@ export class FakeBitcoin implements Bitcoin {
     if (replaced.length > 0 && feeOf(transaction) <= paid) return "insufficient fee";
     this.#take([...kept, { raw, transaction }]);
     return undefined;
+  }
+
+  /** Like `scantxoutset`. */
+  unspentAt(scripts: readonly Bytes[]) {
+    const coins = this.#coins([]);
+    return this.#chain.flatMap(({ height, sent }) =>
+      sent.flatMap(({ transaction: { id: txid, outputs } }) =>
+        outputs
+          .map(({ value: satoshis, script }, index) => ({ txid, index, height, satoshis, script }))
+          .filter((coin) => coins.has(outpointOf(coin)) && scripts.some((each) => areEqual(each, coin.script))),
+      ),
+    );
   }
 
   until(): Bitcoin {

@@ -18,9 +18,9 @@ export function funded(blocks = 1): FakeBitcoin {
 }
 
 /** One round of a new leader's committer. Resolves with its problem. */
-export function settle({ chain, records }: Pick<TestRollup, "chain" | "records">, bitcoin: Bitcoin) {
+export function settle({ chain, records }: Pick<TestRollup, "chain" | "records">, bitcoin: Bitcoin, given = {}) {
   const term = testTerm(chain, { key: KEY, records });
-  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0 };
+  const options = { confirmations: 1, maxFeeRate: 100, fromHeight: 0, ...given };
   return new CommitmentSubmitter(term, bitcoin, walletOf(term, "regtest"), options).round();
 }
 

@@ -1,12 +1,11 @@
 /**
  * The product's gate, committer and bridge on several copies of one rollup, which share a Bitcoin. Disks go back to
  * snapshots, clones run beside the original, operators force restores, and sequencers return after a takeover.
- * In every second run a multisig holds the coins. Its signers sign whatever they are asked, so only sequencers guard them.
+ * In every second run two of three signers hold the coins. In the others, only the sequencers guard them.
  */
 
 import { addressOfKey, areEqual, concat, fromHex, toHex, toWord } from "@coracle/evm";
 import { Random } from "@coracle/sim";
-import { schnorr } from "@noble/curves/secp256k1.js";
 import { RawTx } from "@scure/btc-signer";
 import { encodeBatch, lastBatch } from "../../../src/batch/batch.ts";
 import { BitcoinError } from "../../../src/bitcoin/errors.ts";
@@ -14,7 +13,6 @@ import { Bridge } from "../../../src/bridge/bridge.ts";
 import { accountScript } from "../../../src/bridge/deposits.ts";
 import { knownShortfall } from "../../../src/bridge/shortfall.ts";
 import { fieldsOf } from "../../../src/bridge/wallet.ts";
-import { custodyText, parseCustody, publicKeyOf } from "../../../src/custody/setting.ts";
 import { awaitsBridge } from "../../../src/forced/takeovers.ts";
 import { readToTip } from "../../../src/forced/task.ts";
 import { BitcoinGate } from "../../../src/leader/gate.ts";
@@ -29,6 +27,7 @@ import { signatureOf } from "../../../src/signature.ts";
 import { KEY, ROLLUP, WALLET } from "../../support/rollup.ts";
 import { testTerm } from "../../support/term.ts";
 import { encode, MAX_INPUTS, Network } from "./bitcoin.ts";
+import { CUSTODY, QUORUM, Quorum, VAULTS } from "./quorum.ts";
 import { ACCOUNT, RollupModel } from "./rollup.ts";
 
 const CONFIRMATIONS = 2;
@@ -37,9 +36,7 @@ const MAX_CALM_STEPS = 40;
 /** The user's. Somebody else has deposited more, which a second payment would take. */
 const DEPOSIT = 1_000_000n;
 const HOME = `0x0014${"11".repeat(20)}`;
-const [SIGNER_KEY, NEW_KEY] = [5, 6].map((byte) => new Uint8Array(32).fill(byte));
-const CUSTODY = custodyText(1, 1, [publicKeyOf(SIGNER_KEY)]);
-const { vaults: VAULTS } = parseCustody(CUSTODY, "regtest");
+const NEW_KEY = new Uint8Array(32).fill(6);
 const [{ script: VAULT }] = VAULTS;
 const yieldNow = async () => undefined;
 const sign = async (planned) => encode(fieldsOf(planned));
@@ -59,7 +56,7 @@ interface Disk {
 const copyOf = ({ rollup, hashes }: Disk): Disk => ({ rollup: rollup.copy(), hashes: [...hashes] });
 
 /** One process on one disk. */
-function start(disk: Disk, bitcoin, hasSigners: boolean) {
+function start(disk: Disk, bitcoin, quorum: Quorum | undefined) {
   const { rollup, hashes } = disk;
   const { records } = rollup;
   const chain = {
@@ -70,14 +67,14 @@ function start(disk: Disk, bitcoin, hasSigners: boolean) {
     },
   };
   const term = testTerm(chain as never, { key: KEY, records });
-  const gate = new BitcoinGate(records, true, () => 0);
+  const gate = new BitcoinGate(records, true, { now: () => 0 });
   const common = { confirmations: CONFIRMATIONS, maxFeeRate: 90 };
   const onAgreed = () => gate.hasRead("commitments");
   const committer = new CommitmentSubmitter(term, bitcoin, WALLET, { ...common, fromHeight: 0, onAgreed });
   const bridge = new Bridge({
     ...{ ...term, ...common, bitcoin, rollup, yieldNow, maxInputs: MAX_INPUTS, startHeight: 1 },
     wallet: { ...VAULTS[0], scriptOf: fromHex, sign },
-    vaults: hasSigners ? { list: VAULTS, sign } : undefined,
+    vaults: quorum && { list: VAULTS, sign: quorum.sign },
     settled: () => settledHeight(records),
     isAwaited: () => awaitsBridge(records),
     isHeld: () => gate.whyHeld() !== undefined,
@@ -97,6 +94,7 @@ type Sequencer = ReturnType<typeof start>;
 
 class World {
   readonly counts = { stops: 0, depositions: 0, orders: 0 };
+  readonly quorum: Quorum;
   readonly #random: Random;
   readonly #network: Network;
   readonly #hasSigners: boolean;
@@ -112,6 +110,7 @@ class World {
     [this.#random, this.#network, this.#hasSigners] = [random, new Network(random.fork()), hasSigners];
     // The model counts a witness in full.
     this.#network.estimate = 8;
+    this.quorum = new Quorum(this.#network, CONFIRMATIONS, (hash) => this.#atBatch.get(hash).rollup);
     this.#reader = new CommitmentReader(
       this.#network.answers(() => undefined),
       ROLLUP,
@@ -156,6 +155,10 @@ class World {
       this.counts.orders++;
       return disk;
     };
+    const strikeSigner = () => {
+      this.quorum.loseDisk(random.int(2));
+      this.quorum.away = random.int(3);
+    };
     return [
       () => this.#snapshots.push(copyOf(random.pick(this.#running))),
       replace(old),
@@ -167,6 +170,7 @@ class World {
       () => {
         this.#isAway = !this.#isAway && random.chance(0.5);
       },
+      ...(this.#hasSigners ? [strikeSigner] : []),
       ...(allowsForce ? [replace(force)] : []),
       ...(allowsTakeover ? [() => this.#takeOver()] : []),
     ];
@@ -229,7 +233,7 @@ class World {
     const last = this.#last;
     const isOld = last && this.counts.orders === 0 && !areEqual(disk.hashes[Number(last.last)] ?? toWord(0), last.hash);
     const knownFault = this.#isDeposed ? "after a takeover" : isOld ? "on an old disk" : undefined;
-    return { ...start(disk, Object.fromEntries(answers), this.#hasSigners), knownFault };
+    return { ...start(disk, Object.fromEntries(answers), this.#hasSigners ? this.quorum : undefined), knownFault };
   }
 
   #makeBlocks(sequencer: Sequencer, withdraws: boolean): void {
@@ -263,10 +267,10 @@ class World {
     const terms = {
       ...{ chainId: ROLLUP.chainId, first: ROLLUP.sequencer, number: 1, expiry: 1_000 },
       ...{ account: addressOfKey(NEW_KEY), wallet: fromHex(`0x5120${"cc".repeat(32)}`) },
-      ...{ threshold: 1, keys: [publicKeyOf(SIGNER_KEY)] },
+      ...QUORUM,
     };
     const id = takeoverId(terms);
-    const script = takeoverScript(terms, signatureOf(id, NEW_KEY), [schnorr.sign(id, SIGNER_KEY)], WALLET.publicKey);
+    const script = takeoverScript(terms, signatureOf(id, NEW_KEY), this.quorum.signaturesOf(id), WALLET.publicKey);
     const raw = RawTx.encode({
       ...{ version: 2, segwitFlag: true, lockTime: 0, outputs: [{ amount: 1_000n, script: terms.wallet }] },
       inputs: [{ txid: toWord(1), index: 0, finalScriptSig: new Uint8Array(), sequence: 0 }],
@@ -296,5 +300,6 @@ export async function run(seed: number) {
     if (!(error instanceof Broken)) throw error;
     problem = error.message;
   }
-  return { problem, ...world.counts, paid: Number(world.paid), replaced: Number(world.hasReplaced) };
+  const { signed, refused } = world.quorum;
+  return { problem, ...world.counts, signed, refused, paid: Number(world.paid), replaced: Number(world.hasReplaced) };
 }

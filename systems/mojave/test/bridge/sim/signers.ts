@@ -136,19 +136,20 @@ export class Signers {
       custody: { fromHeight: 0, vaults: this.list },
       bitcoin: confirmed(node, confirmations),
       approvedRefund: async (id) => this.approvals.get(id),
-      rollup: transfersOf(rollup),
+      rollup: transfersOf(() => rollup.at(rollup.settled)),
       scriptOf: (address) => (address.startsWith("0x") ? fromHex(address) : undefined),
       yieldNow: async () => undefined,
     });
   }
 }
 
-function transfersOf(rollup: RollupModel): SettledTransfers {
+/** `settled` returns the chain up to its last confirmed commitment. */
+export function transfersOf(settled: () => ReturnType<RollupModel["at"]>): SettledTransfers {
   const transfers = {
     ...({ mints: [], withdrawals: [] } as Pick<SettledTransfers, "mints" | "withdrawals">),
     version: 0,
     async update() {
-      const { mints = [], withdrawals = [] } = rollup.at(rollup.settled) ?? {};
+      const { mints = [], withdrawals = [] } = settled() ?? {};
       Object.assign(transfers, { withdrawals, version: transfers.version + 1 });
       Object.assign(transfers, { mints: mints.map((mint, number) => ({ ...mint, number: BigInt(number) })) });
     },
