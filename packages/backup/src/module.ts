@@ -44,6 +44,8 @@ export interface SaveOptions {
   readonly withKeys: boolean;
   /** Saves the other shards if one is lost. */
   readonly allowMissingSlots?: boolean;
+  /** The data is about to be replaced or deleted, so it is worth saving even if it is known to be old. */
+  readonly isSafetyCopy?: boolean;
 }
 
 export interface SaveKeysOptions {
@@ -107,6 +109,11 @@ export interface BackupModule {
    * a restore, it rejects if the backup fails its checks.
    */
   findLosses?(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]>;
+  /**
+   * Gives a member with a new disk what it can't fetch from the others by itself. `parent` is a private folder that the
+   * caller removes.
+   */
+  fillDisk?(context: BackupContext, options: { readonly pod: string; readonly parent: string }): Promise<void>;
   /**
    * Writes every private key that may hold coins into an existing folder, also from volumes without a running pod.
    * Rejects if one can't be read. The result says how to import them.

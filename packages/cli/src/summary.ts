@@ -30,6 +30,7 @@ import {
   type DataLoss,
   dataLossLines,
   dataLossOf,
+  reportedLossOf,
   witnessesOf,
   witnessReason,
   witnessWarnings,
@@ -116,7 +117,8 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(shards && { shard: shardOfPod(pod) }),
   }));
   const isDataServed = dataPods.some(({ pod }) => isPodReady(pod));
-  const dataLoss = dataLossOf(witnesses, isDataServed, commandsFor(deployment, clusterRef, backups));
+  const commands = commandsFor(deployment, clusterRef, backups);
+  const dataLoss = dataLossOf(witnesses, isDataServed, commands) ?? reportedLossOf(pods, commands);
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);
   const { tryNext, tryElsewhere, role, switchover } = deployment.system;

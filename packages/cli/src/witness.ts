@@ -4,6 +4,7 @@ import { type KubeClient, nameOf } from "@coracle/kube";
 import type { BackupStatus } from "./backups/status.ts";
 import type { DataPod } from "./data-pods.ts";
 import { namespaceOf, refOf, type SystemDeployment } from "./deployment.ts";
+import type { Details } from "./details.ts";
 import { type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
 import { getFromPod } from "./metrics.ts";
 
@@ -16,7 +17,8 @@ export interface DataLoss {
   /** The members that wait for it. */
   readonly members: readonly string[];
   readonly restore: string;
-  readonly accept: string;
+  /** Undefined if the system can't go on without the data. */
+  readonly accept?: string;
 }
 
 /** Leaves out the members that don't answer, and those of systems or releases without a witness. */
@@ -69,8 +71,7 @@ export function dataLossOf(
   isAnyReady: boolean,
   commands: Commands,
 ): DataLoss | undefined {
-  const { kubectl, needsKey } = commands;
-  const restore = needsKey ? `${commands.restore} --backup-key backup.key` : commands.restore;
+  const [{ kubectl }, restore] = [commands, restoreCommand(commands)];
   const isLost = ({ record, isOnlyCopy, consent }: MissingData): boolean =>
     consent !== undefined &&
     (isOnlyCopy || (!isAnyReady && members.every(({ missing }) => missing.some((each) => each.record === record))));
@@ -93,5 +94,18 @@ export const dataLossLines = ({ members, restore, accept }: DataLoss): string[] 
   `  The disks of ${members.join(", ")} are empty or old, and no running member has what they lack.`,
   "  First wait for members that are down or starting, and look for the old volumes: they may have it.",
   `  To restore the newest backup: ${restore}`,
-  `  To go on without that data instead: ${accept}`,
+  ...(accept ? [`  To go on without that data instead: ${accept}`] : []),
 ];
+
+/** For a system whose members say `needsRestore` in their details. Undefined while any of them does not need one. */
+export function reportedLossOf(
+  pods: readonly { readonly name: string; readonly details?: Details }[],
+  commands: Commands,
+): DataLoss | undefined {
+  const members = pods.filter(({ details }) => details?.needsRestore !== undefined);
+  if (members.length === 0 || !members.every(({ details }) => details?.needsRestore)) return undefined;
+  return { members: members.map(({ name }) => name), restore: restoreCommand(commands) };
+}
+
+const restoreCommand = ({ restore, needsKey }: Commands): string =>
+  needsKey ? `${restore} --backup-key backup.key` : restore;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dataLossOf } from "../src/witness.ts";
+import { dataLossLines, dataLossOf, reportedLossOf } from "../src/witness.ts";
 
 const commands = { restore: "coracle restore blockchain", kubectl: "kubectl -n shop" };
 const chain = { record: "store", reason: "", isOnlyCopy: false, consent: "a/store=1" };
@@ -9,6 +9,14 @@ const members = (...lists) => lists.map((missing, n) => ({ member: `miner-${n}`,
 test("a member that can catch up from another is no loss", () => {
   expect(dataLossOf(members([chain], []), false, commands)).toBeUndefined();
   expect(dataLossOf(members([chain]), true, commands)).toBeUndefined();
+});
+
+test("members that report a loss in their details are offered the restore, once all of them do", () => {
+  const pods = (...needs) => needs.map((needsRestore, n) => ({ name: `pod-${n}`, details: { needsRestore } }));
+  for (const others of [pods(true, false), pods(undefined)]) expect(reportedLossOf(others, commands)).toBeUndefined();
+  const loss = reportedLossOf(pods(true, undefined), { ...commands, needsKey: true });
+  expect(loss.members).toEqual(["pod-0"]);
+  expect(dataLossLines(loss).at(-1)).toMatch(/: coracle restore blockchain --backup-key backup.key$/);
 });
 
 test("members that have not read the witness yet are no loss", () => {

@@ -104,7 +104,7 @@ async function keepData(
   const module = await backupModuleOf(system);
   if (!module) throw new CliError("it has no backup module");
   const parent = await openKeptDir(clusterRef.home);
-  const saved = await module.save(context, { ...options, parent });
+  const saved = await module.save(context, { ...options, parent, isSafetyCopy: true });
   if (!("folder" in saved) || typeof saved.folder !== "string")
     return { kind: "data", folder: parent, text: saved.text };
   const folder = resolve(parent, saved.folder);

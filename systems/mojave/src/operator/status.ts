@@ -39,6 +39,8 @@ export interface SequencerStatus {
   readonly paused?: string;
   /** Why it makes no block, deposit address, commitment or payout: it has not read Bitcoin, or that contradicts it. */
   readonly held?: string;
+  /** Whether its disk is known to be empty or old. If all sequencers say so, `coracle status` names the restore. */
+  readonly needsRestore: boolean;
   readonly bridge: BridgeHealth;
   /** The sequencers' accounts, oldest first. */
   readonly accounts: readonly string[];
@@ -100,6 +102,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
     inSync,
     ...(pause && { paused: Buffer.from(pause).toString() }),
     ...(held && { held }),
+    needsRestore: Boolean(lostDisks) || (held?.includes("coracle restore") ?? false),
     bridge: { ...bridge, problems: [...(held ? [held] : []), ...bridge.problems, ...overdue, ...failed] },
     accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
     storeId: textIn(records, recordNames.storeId),

@@ -17,13 +17,13 @@ export interface CheckedBackup {
   /** Of the newest block. */
   readonly height: number;
   readonly hash: string;
-  /** Only the private keys, `BITCOIN_RECORDS`, and the newest batches and payouts. */
+  /** Only the private keys, the location, `BITCOIN_RECORDS`, and the newest batches and payouts. */
   readonly records: Records;
 }
 
 type OnBlock = Parameters<typeof verifyCopy>[2];
 
-const KEPT_NAMES: readonly string[] = [...BITCOIN_RECORDS, recordNames.key, recordNames.nextKey];
+const KEPT_NAMES: readonly string[] = [...BITCOIN_RECORDS, recordNames.key, recordNames.nextKey, recordNames.location];
 const KEPT_PREFIXES = ["later-key/", "batch/", "payout/"];
 const KEPT_PER_PREFIX = 100;
 

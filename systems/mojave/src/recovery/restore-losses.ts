@@ -17,6 +17,7 @@ import { lastNumber } from "../records/names.ts";
 import { recordedLedger } from "../settlement/status.ts";
 import { type CheckedBackup, openBackup } from "./check.ts";
 import { committedBatchOf, type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
+import { refuseBesideOriginal } from "./original.ts";
 import { firstPodOf, requireWholeRollup } from "./restore.ts";
 
 export interface RestoreFacts extends Scope {
@@ -44,6 +45,8 @@ export async function findRestoreLosses(context: BackupContext, options: Restore
   };
   const live = await liveStatus(context);
   const bitcoin = await askBitcoin(context, checked, live);
+  // On another Bitcoin chain, a copy does no harm.
+  if (bitcoin?.committedHeight) await refuseBesideOriginal(context, records);
   return restoreLosses({
     backup,
     live,

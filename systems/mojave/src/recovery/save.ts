@@ -1,13 +1,14 @@
 /** Saves a backup: a folder with the output of `mojave-sequencer backup`. */
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, isLocalFailure, saveFolder } from "@coracle/backup";
+import { type BackupContext, copyOutput, isLocalFailure, type SaveOptions, saveFolder } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { CONTAINER, CUSTODY_FILE, CUSTODY_MAP, ROLLUP_FILE } from "../backup/context.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { ownName, targetOf } from "../names.ts";
+import type { SequencerStatus } from "../operator/status.ts";
 import { checkBackup } from "./check.ts";
-import { runningPods } from "./cluster.ts";
+import { runningPods, statusIn } from "./cluster.ts";
 
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
 
@@ -21,14 +22,14 @@ export interface Saved {
 /** Creates the folder completely or not at all. Only its owner can read it. */
 export async function save(
   context: BackupContext,
-  { parent, withKeys }: { readonly parent: string; readonly withKeys: boolean },
+  { parent, withKeys, isSafetyCopy = false }: SaveOptions,
 ): Promise<Saved> {
   if (!withKeys)
     throw new MojaveError(
       "usage",
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
-  const pods = await sourcePods(context);
+  const pods = await sourcePods(context, isSafetyCopy);
   // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
   const settings = await context.kube
     .get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace: context.namespace })
@@ -70,14 +71,28 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
 }
 
 /** Standbys first, so that the leader has its time for blocks. */
-async function sourcePods(context: BackupContext): Promise<readonly string[]> {
+async function sourcePods(context: BackupContext, isSafetyCopy: boolean): Promise<readonly string[]> {
   const { kube, namespace } = context;
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${ownName(context, CONTAINER)}` });
   const ready = items.filter(isPodReady);
   const standbys = ready.filter(({ metadata }) => metadata?.labels?.role === "standby");
   if (ready.length > 0) return [...new Set([...standbys, ...ready])].map(nameOf);
+  const leader = isSafetyCopy ? await stoppedLeader(context) : undefined;
+  if (leader) return [leader];
   throw new MojaveError(
     "missing",
     `No sequencer is ready, so there is nothing to copy. See: coracle status ${targetOf(context)}`,
   );
+}
+
+/**
+ * A leader that Bitcoin has stopped still has every block of the others. Without a leader, any disk may have the newest.
+ * Only a safety copy comes from it: as the newest backup, an old disk would hide better ones.
+ */
+async function stoppedLeader(context: BackupContext): Promise<string | undefined> {
+  for (const pod of await runningPods(context)) {
+    const status = await statusIn<SequencerStatus>(context, pod);
+    if (status?.role === "leader" && status.height > 0) return nameOf(pod);
+  }
+  return undefined;
 }
