@@ -3,7 +3,8 @@ import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
 import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/drill";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { backupContextOf, withLog } from "../backup-context.ts";
+import { backupContextOf, backupModuleOf, withLog } from "../backup-context.ts";
+import { scratchFolder } from "../backups/scratch.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
 import { dataPodsOf } from "../data-pods.ts";
@@ -47,7 +48,7 @@ export async function replaceDisk(call: CommandContext, [name = "", member = ""]
   }
   const kept = losses.length === 0 ? [] : await keep(call, context, disk, losses);
   if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
-  await runStep(`Replace ${target}`, (log) => replace(withLog(context, log), disk));
+  await runStep(`Replace ${target}`, (log) => replace(call, withLog(context, log), disk));
   output.result({ ...report, losses, kept }, () => `${member} is ready again, on a new disk.`);
 }
 
@@ -94,13 +95,19 @@ async function keep(
   return [...keys, ...(await retainVolumes(call, context.kube, stored, { isLastCopy }))];
 }
 
-async function replace(context: BackupContext, { deployment, pod, claims }: Disk): Promise<void> {
+async function replace(
+  { home }: CommandContext,
+  context: BackupContext,
+  { deployment, pod, claims }: Disk,
+): Promise<void> {
   const { kube, namespace } = context;
   const wait = (what: string, condition: () => boolean | Promise<boolean>) =>
     waitFor(context, what, async () => condition());
   const { renewed } = await deleteClaims({ kube, namespace, waitFor: wait }, pod, (claim) => claims.includes(claim));
   await kube.delete(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
   await renewed();
+  const module = await backupModuleOf(deployment.system);
+  await module?.fillDisk?.(context, { pod: nameOf(pod), parent: await scratchFolder(home) });
   await wait(`${nameOf(pod)} to catch up`, async () => {
     const current = await kube.get(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
     if (current === undefined || current.metadata?.uid === pod.metadata?.uid) return false;
