@@ -6,11 +6,14 @@
  * The pool's owner asks for it on the chain. Validators comply only while the withdrawal is stuck, so the owner can't
  * stop one that the contract would pay.
  */
-import { fromHex } from "@coracle/evm";
+import { fromHex, keccak256 } from "@coracle/evm";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
+import { fingerprintOf } from "./attestation.ts";
 
 /** Tokens refuse the zero address, even for an amount of 0. */
 const NOBODY = fromHex("0x000000000000000000000000000000000000dead");
+/** What the contract records for a cancelled withdrawal. */
+export const cancellationFingerprint = (): bigint => fingerprintOf(keccak256(NOBODY), 0n);
 /** Each is signed anew in every round, until its number is spent. */
 const MAX_AT_ONCE = 10;
 

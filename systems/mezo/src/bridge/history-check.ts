@@ -6,7 +6,8 @@
  * Withdrawals are final before they are signed, so any such payout, final or not, is from blocks that this node does not
  * have. There are two signs of one:
  *
- * 1. The contract has paid a number that the chain has not given out yet.
+ * 1. The contract has paid a number that the chain has not given out yet, or has given to another withdrawal. The latter
+ *    happens if the chain gave it out before Ethereum was asked. So Ethereum is asked again before a new withdrawal is signed.
  * 2. Nothing was withdrawn since the genesis, and yet coins have left the contract. This finds payouts of other
  *    revisions, whose numbers can't be guessed. A shortfall from before an export looks the same, so the operator names it.
  *
@@ -14,13 +15,16 @@
  * numbers, and pauses withdrawals until the loss is covered.
  */
 import { btc } from "@coracle/bridge";
-import { keccak256 } from "@coracle/evm";
+import { keccak256, toHex } from "@coracle/evm";
 import { MezoError } from "../errors.ts";
 import type { Withdrawal } from "../precompiles/assets-bridge/state.ts";
 import { fingerprintOf } from "./attestation.ts";
+import { cancellationFingerprint } from "./cancellations.ts";
 import type { DepositReport } from "./deposits.ts";
+import { max, min } from "./fees.ts";
 import type { EthereumIdentity } from "./identity.ts";
 import { type ContractState, PAID_TO_SOMEBODY, UNPAID } from "./payout-chain.ts";
+import { settledName } from "./settled.ts";
 
 /** The chain after its newest block. */
 export interface ChainHistory {
@@ -43,12 +47,18 @@ export interface HistoryCheckOptions {
   readonly readPayouts: (bridge: string, numbers: readonly bigint[]) => Promise<ContractState | undefined>;
   /** What the contract lacked before this chain began, in 1e-18 BTC. Default: 0. */
   readonly acceptedShortfall?: bigint | undefined;
+  /** The withdrawals that the operator has paid by hand; see `settledOf`. */
+  readonly settled?: ReadonlySet<string> | undefined;
+  /** Resolves with a problem if the disk is from validators that may still run elsewhere. */
+  readonly whyMoved?: (() => Promise<string | undefined>) | undefined;
   /** In milliseconds. */
   readonly now?: () => number;
 }
 
 /** Payouts skip the withdrawals that the token refuses, so one number is not enough. */
-const PROBED_NUMBERS = 100;
+const PROBED_NUMBERS = 100n;
+/** The most numbers in one request. */
+const PAGE_NUMBERS = 400n;
 /** Disks are lost before a start. Later probes find payouts that were still pending then. */
 const PROBE_INTERVAL_MS = 60_000;
 const ADVICE =
@@ -61,7 +71,9 @@ export class HistoryCheck {
   /** The fingerprints of payouts by number. They are kept, so that new withdrawals with these numbers hide nothing. */
   readonly #unknownPayouts = new Map<bigint, bigint>();
   #missingCoins = 0n;
-  #probed: { readonly contract: string; at: number } | undefined;
+  #moved: string | undefined;
+  /** `next` is the number of the chain's next withdrawal at that time. */
+  #probed: { readonly contract: string; readonly next: bigint; at: number } | undefined;
 
   constructor(options: HistoryCheckOptions) {
     this.#options = options;
@@ -69,54 +81,83 @@ export class HistoryCheck {
 
   /** What the last `check` has found. */
   get problem(): string | undefined {
+    if (this.#moved) return this.#moved;
     const [number] = this.#unknownPayouts.keys();
     if (number !== undefined) return `Ethereum has paid withdrawal ${number}, which this chain lacks. ${ADVICE}`;
     if (this.#missingCoins === 0n) return undefined;
     return `${btc(this.#missingCoins)} have left the bridge's contract by withdrawals which this chain lacks. ${ADVICE} ${EXPORT_ADVICE}`;
   }
 
-  /** Rejects with the problem, or if Ethereum could never be asked. The report must be of this chain's Ethereum. */
-  async check(report: DepositReport): Promise<void> {
-    await this.#probeIfDue(report.identity);
+  /**
+   * Rejects with the problem, or if Ethereum could never be asked. With `isForSigning`, it must have been asked since the
+   * newest withdrawal. The report must be of this chain's Ethereum.
+   */
+  async check(report: DepositReport, isForSigning = false): Promise<void> {
+    this.#moved = await this.#options.whyMoved?.();
+    await this.#probeIfDue(report.identity, isForSigning);
     const chain = this.#options.chain();
     for (const [number, payout] of this.#unknownPayouts)
-      if (isExplained(chain, number, payout)) this.#unknownPayouts.delete(number);
+      if (this.#isExplained(chain, number, payout)) this.#unknownPayouts.delete(number);
     if (chain.isNew || this.#missingCoins > 0n)
       this.#missingCoins = missingCoins(chain, report, this.#options.acceptedShortfall) ?? this.#missingCoins;
     const { problem } = this;
     if (problem) throw new MezoError("invalid", problem);
   }
 
-  async #probeIfDue(identity: EthereumIdentity): Promise<void> {
-    const { now = () => performance.now() } = this.#options;
+  async #probeIfDue(identity: EthereumIdentity, isForSigning: boolean): Promise<void> {
     const contract = `${identity.chainId} ${identity.bridge}`;
-    if (this.#probed?.contract !== contract) {
-      if (this.#probed) this.#unknownPayouts.clear();
+    if (this.#probed && this.#probed.contract !== contract) {
+      this.#unknownPayouts.clear();
       this.#probed = undefined;
-      await this.#probe(identity);
-      this.#probed = { contract, at: now() };
-    } else if (now() - this.#probed.at >= PROBE_INTERVAL_MS) {
-      this.#probed.at = now();
+    }
+    if (!this.#probed || (isForSigning && this.#probed.next !== this.#options.chain().nextWithdrawal))
+      await this.#probe(identity, contract);
+    else if (this.#now() - this.#probed.at >= PROBE_INTERVAL_MS) {
+      this.#probed.at = this.#now();
       // The sidecar reports a provider's failures itself, and deposits that it has read can be minted meanwhile.
-      await this.#probe(identity).catch(() => undefined);
+      await this.#probe(identity, contract).catch(() => undefined);
     }
   }
 
-  async #probe({ chainId, bridge }: EthereumIdentity): Promise<void> {
-    const { nextWithdrawal } = this.#options.chain();
-    const numbers = Array.from({ length: PROBED_NUMBERS }, (_, index) => nextWithdrawal + BigInt(index));
+  /**
+   * Reads the numbers around the chain's next, from the highest down. The first probe goes on until it meets a payout,
+   * since those of lost blocks may lie behind any number of withdrawals. Later ones reach back over the last.
+   */
+  async #probe(identity: EthereumIdentity, contract: string): Promise<void> {
+    const { offset, nextWithdrawal: next } = this.#options.chain();
+    const lowest = max(offset + 1n, this.#probed ? min(next, this.#probed.next) - PROBED_NUMBERS : 0n);
+    for (let end = next + PROBED_NUMBERS, hasMetPayout = false; end > lowest && !hasMetPayout; end -= PAGE_NUMBERS)
+      hasMetPayout = (await this.#readPayouts(identity, max(lowest, end - PAGE_NUMBERS), end)) && !this.#probed;
+    this.#probed = { contract, next, at: this.#now() };
+  }
+
+  /** Notes the unexplained payouts from `first` to before `end`. Resolves with whether any of these numbers is paid. */
+  async #readPayouts({ chainId, bridge }: EthereumIdentity, first: bigint, end: bigint): Promise<boolean> {
+    const numbers = Array.from({ length: Number(end - first) }, (_, index) => first + BigInt(index));
     const state = await this.#options.readPayouts(bridge, numbers);
     if (state?.payoutContract.chainId !== BigInt(chainId))
       throw new MezoError("unreachable", "The Ethereum node does not show this chain's bridge contract.");
-    for (const [index, payout] of state.payouts.entries())
-      if (payout !== UNPAID) this.#unknownPayouts.set(nextWithdrawal + BigInt(index), payout);
+    const [chain, cancellation] = [this.#options.chain(), cancellationFingerprint()];
+    for (const [index, payout] of state.payouts.entries()) {
+      const number = first + BigInt(index);
+      // That has moved no coins.
+      if (payout === cancellation && number < chain.nextWithdrawal) continue;
+      if (payout !== UNPAID && !this.#isExplained(chain, number, payout)) this.#unknownPayouts.set(number, payout);
+    }
+    return state.payouts.some((payout) => payout !== UNPAID);
   }
-}
 
-function isExplained(chain: ChainHistory, number: bigint, payout: bigint): boolean {
-  if (number <= chain.offset || chain.isCancelled?.(number)) return true;
-  const own = chain.withdrawal(number);
-  return own !== undefined && [PAID_TO_SOMEBODY, fingerprintOf(keccak256(own.recipient), own.amount)].includes(payout);
+  #isExplained(chain: ChainHistory, number: bigint, payout: bigint): boolean {
+    if (number <= chain.offset || chain.isCancelled?.(number)) return true;
+    const own = chain.withdrawal(number);
+    if (!own) return false;
+    if (this.#options.settled?.has(settledName(number, toHex(own.recipient), own.amount))) return true;
+    return [PAID_TO_SOMEBODY, fingerprintOf(keccak256(own.recipient), own.amount)].includes(payout);
+  }
+
+  #now(): number {
+    return this.#options.now?.() ?? performance.now();
+  }
 }
 
 /** A lower bound, since a report may list only some of the pending deposits. Undefined if it lists none of them. */

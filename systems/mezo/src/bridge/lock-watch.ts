@@ -55,7 +55,7 @@ export class LockWatch {
 
   /** Rejects unless the sidecar follows this chain's Ethereum at this moment, and the chain lacks none of its payouts. */
   async requireOwnEthereum(): Promise<void> {
-    await this.#checkedReport(0);
+    await this.#checkedReport(0, true);
   }
 
   /** Returns the known locks after number `lastMinted`, at most as many as a vote may contain. */
@@ -106,13 +106,13 @@ export class LockWatch {
   }
 
   /** Resolves with undefined if the sidecar is of a version that makes no reports. */
-  async #checkedReport(limit: number): Promise<DepositReport | undefined> {
+  async #checkedReport(limit: number, isForSigning = false): Promise<DepositReport | undefined> {
     const { sidecar, identityPin } = this.#options;
     await identityPin?.load();
     const lastMinted = this.#options.lastMinted();
     const report = await sidecar.report?.(lastMinted + 1n, limit);
     if (report) await identityPin?.check(report.identity, BigInt(report.sequence), lastMinted);
-    if (report) await this.#options.history?.check(report);
+    if (report) await this.#options.history?.check(report, isForSigning);
     return report;
   }
 }

@@ -1,4 +1,4 @@
-/** `mezod audit`, `resume-withdrawals`, `transfer` and `deploy-bridge`. */
+/** `mezod audit`, `resume-withdrawals`, `confirm-move`, `transfer` and `deploy-bridge`. */
 import { auditText, type Transfer, transferText } from "@coracle/bridge";
 import { type Command, Option } from "commander";
 import type { AuditOptions } from "../audit/audit.ts";
@@ -87,6 +87,22 @@ export function addSettleCommand(program: Command, globals: CommandContext): voi
       const owner = await unlockAccount(globals, flags.from);
       const settlement = { owner, sequence: BigInt(number), isPaid: flags.paid ?? false };
       globals.print(await withBothChains(flags, globals, (options) => settleWithdrawal(options, settlement)));
+    });
+}
+
+export function addConfirmMoveCommand(program: Command, { home, print }: CommandContext): void {
+  program
+    .command("confirm-move")
+    .description(
+      "let a node use the bridge whose disk is from another namespace or installation, which is gone for good",
+    )
+    .action(async () => {
+      const [{ forgetLocation }, { configuredHome }] = await Promise.all([
+        import("../node/location.ts"),
+        import("../node/paths.ts"),
+      ]);
+      await forgetLocation((await configuredHome(home())).data);
+      print("This node uses the bridge again, unless Ethereum has payouts that its chain lacks.");
     });
 }
 

@@ -42,6 +42,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
   audit: async () => (await import("./bridge-commands.ts")).addAuditCommand,
   "resume-withdrawals": async () => (await import("./bridge-commands.ts")).addResumeCommand,
   "settle-withdrawal": async () => (await import("./bridge-commands.ts")).addSettleCommand,
+  "confirm-move": async () => (await import("./bridge-commands.ts")).addConfirmMoveCommand,
   transfer: async () => (await import("./bridge-commands.ts")).addTransferCommand,
   "deploy-bridge": async () => (await import("./bridge-commands.ts")).addDeployCommand,
   "ethereum-sidecar": async () => (await import("./sidecar-command.ts")).addSidecarCommand,

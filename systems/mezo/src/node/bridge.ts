@@ -10,7 +10,7 @@ import { type StateReader, toHex } from "@coracle/evm";
 import type { SidecarClient } from "../bridge/client.ts";
 import type { DepositSource } from "../bridge/deposits.ts";
 import { encodeExtension, factsExtension } from "../bridge/extension.ts";
-import { HistoryCheck } from "../bridge/history-check.ts";
+import { HistoryCheck, type HistoryCheckOptions } from "../bridge/history-check.ts";
 import { IdentityPin, type IdentityRecord } from "../bridge/identity-pin.ts";
 import { LockWatch } from "../bridge/lock-watch.ts";
 import { BridgeOverview } from "../bridge/overview.ts";
@@ -41,6 +41,7 @@ export interface BridgeOptions {
   readonly isRestored?: boolean;
   /** See `HistoryCheckOptions`. */
   readonly acceptedShortfall?: bigint;
+  readonly whyMoved?: HistoryCheckOptions["whyMoved"];
   /** Whether this node lacks blocks. Default: false. */
   readonly isBehind?: () => boolean;
   /** The accounts whose keys this node has. Those that are signers of the contract on Ethereum sign withdrawals. */
@@ -195,12 +196,16 @@ function historyCheckOf({
   sidecar,
   isRestored = false,
   acceptedShortfall,
+  settled,
+  whyMoved,
 }: BridgeOptions): HistoryCheck | undefined {
   const read = sidecar?.read;
   if (!read) return undefined;
   return new HistoryCheck({
     chain: () => historyOf(chain, isRestored),
     acceptedShortfall,
+    settled,
+    whyMoved,
     readPayouts: (bridge, numbers) => payoutsQuery(read, bridge, numbers).read("latest"),
   });
 }

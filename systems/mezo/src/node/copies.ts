@@ -16,6 +16,7 @@ import type { Home } from "../home.ts";
 import { deletesArchive, ignoresDamage } from "../toml/environment.ts";
 import { readSettings } from "../toml/read.ts";
 import { chainOptions } from "./evm-genesis.ts";
+import { forgetLocation } from "./location.ts";
 import { configuredHome, lossFileOf } from "./paths.ts";
 import { validatorPoolAt } from "./validators.ts";
 
@@ -77,6 +78,7 @@ export async function restoreCopy(home: Home, chunks: AsyncIterable<Uint8Array>)
     await renameDurably(draft, dir);
     await (await Quarantine.open(data)).clear();
     await rm(lossFileOf(data), { force: true });
+    await forgetLocation(data);
     return { ...newest, canPause: true, archive };
   } finally {
     await unlock();

@@ -35,6 +35,7 @@ import { bridgeReads } from "./bridge-reads.ts";
 import { consensusOf, syncStatusOf } from "./consensus.ts";
 import { logMissedBlocks } from "./consensus-log.ts";
 import { evmGenesis } from "./evm-genesis.ts";
+import { checkLocation, currentLocation } from "./location.ts";
 import { registerMetrics } from "./metrics.ts";
 import { type MezoNode, openNode } from "./open.ts";
 import { filesOf } from "./paths.ts";
@@ -167,6 +168,7 @@ export class NodeParts {
         accounts: await unlockedAccounts(home),
         acceptedShortfall: BigInt(settings["bridge.accepted-shortfall"]),
         settled: settledOf(settings["bridge.settled-withdrawals"]),
+        whyMoved: checkLocation(data, currentLocation),
       },
       onBlock: (stored) => {
         this.#recordMetrics(stored);

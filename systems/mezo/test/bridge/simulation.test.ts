@@ -126,7 +126,7 @@ describe.skipIf(isQuickRun)("the simulation detects a mutant of the bridge", () 
       "||= false",
       181,
     ],
-    ["mints on a chain that has lost paid withdrawals", "history-check.ts", "if (payout !== UNPAID)", "if (false)"],
+    ["mints on a chain that has lost paid withdrawals", "history-check.ts", "if (payout !== UNPAID &&", "if (false &&"],
     ["needs the state of the final block", "pruned-states.ts", "depth > MAX_DEPTH", "true"],
     ["takes the newest balance for the final one", "contract-state.ts", "tbtcBalance - inflow", "tbtcBalance"],
     ["lets the owner cancel any withdrawal", "cancellations.ts", " && isStuck(withdrawal)", ""],

@@ -95,6 +95,7 @@ export function startValidator(
       };
     },
     readPayouts: (_, numbers) => world.sidecar.reader.readContractState("latest" as never, numbers, []),
+    settled,
     now,
   });
   const locks: LockWatch = new LockWatch({
