@@ -32,6 +32,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
       KvstoreNoPrimary: { kvstore_is_primary: "0" },
       KvstoreOneCopy: { kvstore_desired_members: "3" },
       KvstoreWritesBlocked: { kvstore_writes_blocked: "1" },
+      KvstoreReaderTooOld: { kvstore_oldest_reader_age_seconds: "3000+60" },
       KvstoreFailovers: { kvstore_promotions_total: "0+1" },
     },
   },

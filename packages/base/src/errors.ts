@@ -54,6 +54,17 @@ export class ThreadError extends Error {
   }
 }
 
+/** A backup, snapshot or scan was ended because it had `stalled`, or was filling the `disk`. The data is unharmed. */
+export class ReaderError extends Error {
+  override readonly name = "ReaderError";
+  readonly code: "stalled" | "disk";
+
+  constructor(code: ReaderError["code"], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
 /** What is wrong with a member's stored data. */
 export interface Damage {
   /** The file, or the folder if no single file is to blame. */

@@ -19,3 +19,13 @@ it("a snapshot that was received but is not needed leaves no file", async () => 
   await exchange.receive("a", offer, createReadStream(path));
   expect(await readdir(dirname(path))).toEqual([basename(path)]);
 });
+
+it("the rest of an interrupted transfer is removed once the member has a newer snapshot of its own", async () => {
+  const store = await new SnapshotStore(dir, "blue").load();
+  const write = (index: number) => store.write({ index, term: 1, membership: EMPTY_MEMBERSHIP }, Readable.from([]));
+  const part = await store.incoming("7-1-100-ab", 100);
+  await store.receive(part.path, Readable.from([Buffer.alloc(10)]));
+  expect(await readdir(dirname((await write(5)).path))).toContain(basename(part.path));
+  const { path } = await write(9);
+  expect(await readdir(dirname(path))).toEqual([basename(path)]);
+});

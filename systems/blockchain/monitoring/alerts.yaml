@@ -73,6 +73,13 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A node has repaired damaged data, so its disk is suspect."
           action: "Back up its wallets, and check or replace the disk. A damaged database is kept in the folder quarantine."
           runbook: docs/guides/blockchain-troubleshooting.md#blockchaindatarepaired
+      - alert: BlockchainReaderTooOld
+        expr: blockchain_oldest_reader_age_seconds > 3600
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile."
+          action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk."
+          runbook: docs/guides/monitoring.md#reader-too-old
       - alert: BlockchainNoPeers
         expr: |
           min by (namespace, installation) (blockchain_peers_inbound + blockchain_peers_outbound) < 1

@@ -129,6 +129,13 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: {{ or $labels.pod $labels.instance }} has replaced damaged data within the last day. Its disk is suspect."
           action: "The damaged files are in /data/quarantine. Check the node's disk and memory; if it happens again, replace the volume."
           runbook: docs/guides/kvstore-troubleshooting.md#kvstoredatarepaired
+      - alert: KvstoreReaderTooOld
+        expr: kvstore_oldest_reader_age_seconds > 3600
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile."
+          action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk."
+          runbook: docs/guides/monitoring.md#reader-too-old
       - alert: KvstoreDiskFilling
         expr: min by (namespace, installation, instance, pod) (kvstore_disk_free_bytes >= 0) < 268435456
         for: 1m

@@ -175,6 +175,13 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: {{ $labels.pod }} has repaired corrupt data, so its disk is suspect."
           action: "Check the disk and the machine's memory. The damaged files are in data/quarantine."
           runbook: docs/guides/mezo-troubleshooting.md#mezodatarepaired
+      - alert: MezoReaderTooOld
+        expr: mezo_oldest_reader_age_seconds > 3600
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile."
+          action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk."
+          runbook: docs/guides/monitoring.md#reader-too-old
   - name: mezo-backups
     rules:
       - alert: MezoNoBackups

@@ -85,6 +85,13 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} had corrupt data and has repaired itself. Its disk is suspect."
           action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} names the file. Look at the node's kernel log, and replace the disk if it happens again."
           runbook: docs/guides/mojave-troubleshooting.md#mojavedatarepaired
+      - alert: MojaveReaderTooOld
+        expr: mojave_oldest_reader_age_seconds > 3600
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile."
+          action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk."
+          runbook: docs/guides/monitoring.md#reader-too-old
       - alert: MojaveLeadersChange
         expr: |
           sum by (namespace, installation) (increase(mojave_terms_total[15m])) > 4

@@ -128,6 +128,13 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: {{ or $labels.pod $labels.instance }} has repaired its data; its disk is suspect."
           action: "GET /integrity at port 8090 names the file. If it happens again, replace the disk."
           runbook: docs/guides/whitewater-troubleshooting.md#whitewaterdatarepaired
+      - alert: WhitewaterReaderTooOld
+        expr: whitewater_oldest_reader_age_seconds > 3600
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile."
+          action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk."
+          runbook: docs/guides/monitoring.md#reader-too-old
   - name: whitewater-backups
     rules:
       - alert: WhitewaterWaitsForBackup

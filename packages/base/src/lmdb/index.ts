@@ -7,6 +7,14 @@
  */
 
 export { type BeforeOpenOptions, checkBeforeOpen, type OpenGuard } from "./before-open.ts";
-export { type CheckOptions, type CheckRow, checkLmdbFile, type LmdbEnvironment, scrubLmdbFile } from "./check.ts";
+export {
+  type CheckOptions,
+  type CheckRow,
+  checkLmdbFile,
+  dataFileBytes,
+  type LmdbEnvironment,
+  scrubLmdbFile,
+} from "./check.ts";
 export { asLmdbDamage, dataFileIn } from "./data-file.ts";
+export { type LockTable, watchOtherProcesses } from "./other-processes.ts";
 export { readAhead } from "./read-ahead.ts";

@@ -124,8 +124,8 @@ export class Peers {
     return this.#endpoint.stop();
   }
 
-  stream(to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#endpoint.stream(to, header, chunks);
+  stream(to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+    return this.#endpoint.stream(to, header, chunks, signal);
   }
 
   /** Sends data to the applications of all connected peers. Peers that are away or busy miss it. */

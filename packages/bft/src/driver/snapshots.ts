@@ -8,6 +8,8 @@
  * any other node.
  */
 
+import { whileReading } from "@coracle/base/readers";
+import type { WireEndpoint } from "@coracle/wire";
 import { blockProblem, isCommitted, isSignedByTrustedThird, type ValidationConfig } from "../core/check.ts";
 import { hashHeader, hashValidators } from "../core/sign-bytes.ts";
 import type { Header } from "../core/types.ts";
@@ -91,7 +93,7 @@ function parseProof<T>(bytes: Buffer): T {
   }
 }
 
-type SendStream = (to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
+type SendStream = WireEndpoint["stream"];
 
 const EMPTY = Buffer.alloc(0);
 
@@ -154,8 +156,10 @@ export class SnapshotSource {
     const snapshot = await this.#application.snapshots?.latest();
     if (!snapshot) throw new BftError("invalid", "there is no snapshot here yet");
     const height = Number(snapshot.height);
-    await this.#store.joiningNodes.whileSendingSnapshot(to, height, async () =>
-      this.#stream(to, await this.#proof(height + 1), snapshot.chunks),
+    await this.#store.joiningNodes.whileSendingSnapshot(to, height, () =>
+      whileReading({ owner: `a snapshot for ${to}` }, snapshot.chunks, async (chunks, deadline) =>
+        this.#stream(to, await this.#proof(height + 1), chunks, deadline),
+      ),
     );
   }
 }

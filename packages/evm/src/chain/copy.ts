@@ -11,6 +11,8 @@
  */
 
 import { join } from "node:path";
+import { dataFileBytes } from "@coracle/base/lmdb";
+import type { PinnedFiles } from "@coracle/base/readers";
 import { EvmError } from "../errors.ts";
 import type { CheckedFile } from "../lmdb/file.ts";
 import { encodeRlp } from "../rlp/encode.ts";
@@ -33,6 +35,7 @@ export interface CopyOptions {
 export interface ChainCopy {
   /** The newest block in the copy. */
   readonly newest: BlockId;
+  readonly files: PinnedFiles;
   /** Makes the checks of a restore on each item, and throws a DamageError instead of yielding one that fails. */
   items(options?: CopyOptions): Generator<Bytes>;
   /** Until it is closed, the chain's files grow, because they can't reuse space that becomes free. */
@@ -52,6 +55,7 @@ export function openCopy(dir: string): ChainCopy {
   if (!head) throw new EvmError("corrupt", "No block of this chain has its state. Open it once: that repairs it.");
   return {
     newest: head.block,
+    files: { dir, sizeBytes: () => dataFileBytes(join(dir, "blocks")) + dataFileBytes(join(dir, "state")) },
     *items({ blocks = Number.POSITIVE_INFINITY } = {}) {
       yield encodeRlp([COPY_NAME, COPY_VERSION]);
       yield* blockItems(store, head, blocks);
@@ -73,10 +77,14 @@ function* blockItems(store: ChainStore, head: KeptState, count: number): Generat
 
 function* stateItems(file: CheckedFile, chunks: Iterator<Bytes>, { root, block }: KeptState): Generator<Bytes> {
   const verifier = snapshotVerifier(root, block);
-  while (!verifier.isComplete)
-    yield file.verify("the state does not match its root", () => {
-      const chunk: Bytes = chunks.next().value;
-      verifier.add(chunk);
-      return encodeRlp([chunk]);
-    });
+  try {
+    while (!verifier.isComplete)
+      yield file.verify("the state does not match its root", () => {
+        const chunk: Bytes = chunks.next().value;
+        verifier.add(chunk);
+        return encodeRlp([chunk]);
+      });
+  } finally {
+    chunks.return?.();
+  }
 }

@@ -1,4 +1,5 @@
 /** The block store, in LMDB: blocks, receipts, the canonical chain and the index of transactions. */
+import { watchOtherProcesses } from "@coracle/base/lmdb";
 import { open, type RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
@@ -86,6 +87,7 @@ export class ChainStore {
   readonly #manualRefresh: boolean;
   /** Whether rows may change without a call of `write` or `refresh`. */
   readonly #seesOtherWriters: boolean;
+  readonly #stopWatching: (() => void) | undefined;
   #readView: ReadView | undefined;
 
   constructor(
@@ -106,6 +108,7 @@ export class ChainStore {
     this.queue = queue;
     this.#writeBehind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
     this.file = CheckedFile.of(this.#root, { dir, tables: BLOCK_TABLES, isReadOnly });
+    this.#stopWatching = isReadOnly ? undefined : watchOtherProcesses(this.#root);
     const table = (name: string): Table => this.file.table(name);
     this.#parts = Object.fromEntries(parts.map((part) => [part, table(part)])) as Record<BlockPart, Table>;
     this.#canonical = table("canonical");
@@ -222,6 +225,7 @@ export class ChainStore {
   async close(): Promise<void> {
     await this.queue?.settled();
     this.#releaseReadView();
+    this.#stopWatching?.();
     await this.#root.close();
   }
 

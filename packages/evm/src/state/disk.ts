@@ -4,6 +4,7 @@
  * process is killed; `flush` waits until they are on the disk. Threads and processes that only read see complete
  * blocks, because each keeps one read transaction for a whole turn of the event loop.
  */
+import { watchOtherProcesses } from "@coracle/base/lmdb";
 import { open } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
@@ -88,6 +89,7 @@ export function openDisk({
   });
   const file = CheckedFile.of(env, { dir, tables: STATE_TABLES, isReadOnly: readOnly });
   const rows = new CheckedTable(file, "rows", env.openDB({ ...ROWS, name: "rows" }) as RawTable<RowKey>, rowKeyBytes);
+  const stopWatching = readOnly ? undefined : watchOtherProcesses(env);
   const undoTable = file.table<Buffer>("history");
   const index = file.table<Buffer>("index");
   /** Buckets of undo data that were found to be absent. A read of an old state passes many of them. */
@@ -242,6 +244,7 @@ export function openDisk({
     close: async () => {
       await queue?.settled();
       releaseView();
+      stopWatching?.();
       await env.close();
     },
   };

@@ -3,7 +3,9 @@ import { randomUUID } from "node:crypto";
 import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import { createPace, damageIn, INTEGRITY_PATH, type IntegrityReport, VERIFY_PATH } from "@coracle/base/integrity";
+import { onReaderEnded } from "@coracle/base/readers";
 import { registerIntegrityMetrics } from "./metrics.ts";
+import { registerReaderMetrics } from "./readers.ts";
 import type { IntegrityMonitor, IntegrityOptions } from "./types.ts";
 
 /** A follower also digests for its leader, at the same pace. Both together stay under 2 % of a core. */
@@ -16,6 +18,7 @@ export function monitorIntegrity(options: IntegrityOptions): IntegrityMonitor {
   const { health, source, prefix } = options;
   const monitor = new Monitor(options);
   registerIntegrityMetrics(health.metrics, prefix, () => monitor.report());
+  registerReaderMetrics(health.metrics, prefix);
   health.serveJson(INTEGRITY_PATH, () => monitor.report());
   health.serveAction?.(VERIFY_PATH, () => monitor.request());
   health.ready("data", () => {
@@ -32,6 +35,7 @@ class Monitor implements IntegrityMonitor {
   /** Ends the present pause or check. */
   #interrupt = new AbortController();
   #loop: Promise<void> | undefined;
+  #stopLogging: (() => void) | undefined;
   #isStopped = false;
   #startedChecks = 0;
   #isRequestWaiting = false;
@@ -45,11 +49,13 @@ class Monitor implements IntegrityMonitor {
   }
 
   start(): void {
+    this.#stopLogging ??= onReaderEnded(({ message }) => this.#options.logger.warn(message));
     this.#loop ??= this.#checkRegularly();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#stopLogging?.();
     this.#interrupt.abort();
     await this.#loop;
   }

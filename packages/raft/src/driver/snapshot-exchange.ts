@@ -5,6 +5,7 @@
  */
 import { open, rm } from "node:fs/promises";
 import { damageIn } from "@coracle/base/integrity";
+import { whileReading } from "@coracle/base/readers";
 import type { WireEndpoint } from "@coracle/wire";
 import type { SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
@@ -56,7 +57,9 @@ export class SnapshotExchange {
     try {
       const answer = await endpoint.request(to, "snapshot-offer", bytes, { timeoutMs: OFFER_TIMEOUT_MS, signal });
       const offset = Math.min(answer.readUIntBE(0, 6), snapshot.sizeBytes);
-      await endpoint.stream(to, bytes, readFrom(snapshot.path, offset), signal);
+      await whileReading({ owner: `a snapshot for ${to}` }, readFrom(snapshot.path, offset), (chunks, deadline) =>
+        endpoint.stream(to, bytes, chunks, AbortSignal.any([signal, deadline])),
+      );
       const sizeBytes = snapshot.sizeBytes - offset;
       this.#metrics.snapshotSent?.(to, sizeBytes, this.#hooks.now() - startedAt);
       this.#logger.info({ to, index: snapshot.meta.index, sizeBytes }, "sent a snapshot");

@@ -81,7 +81,14 @@ export class SnapshotStore {
     await replaceFile(path, (file) =>
       writeSnapshot(file, { clusterId: this.#clusterId, ...meta }, checkingFreeSpace(this.#dir, chunks)),
     );
+    await this.#removePartsBefore(meta.index);
     return this.#adopt(await this.#describe(path));
+  }
+
+  /** An interrupted transfer is kept, to be resumed. But this member may have caught up from the log since. */
+  async #removePartsBefore(index: number): Promise<void> {
+    for (const name of await readdir(this.#dir))
+      if (name.endsWith(".part") && Number.parseInt(name, 10) < index) await rm(join(this.#dir, name), { force: true });
   }
 
   /**

@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { renameDurably } from "@coracle/base/files";
 import { Quarantine } from "@coracle/base/integrity";
+import { whileReading } from "@coracle/base/readers";
 import { type Chain, checkChainFiles, openChain, openCopy, openStateStore, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
@@ -42,7 +43,9 @@ export async function writeCopy(home: Home, output: Writable): Promise<NewestBlo
   if (!ignoresDamage()) await checkChainFiles(join(data, "evm"));
   const copy = openCopy(join(data, "evm"));
   try {
-    for (const item of copy.items()) if (!output.write(item)) await once(output, "drain");
+    await whileReading({ owner: "The backup", files: copy.files }, copy.items(), async (items, signal) => {
+      for await (const item of items) if (!output.write(item)) await once(output, "drain", { signal });
+    });
   } finally {
     await copy.close();
   }

@@ -48,7 +48,7 @@ export class SnapshotFiles implements Snapshots {
   async latest() {
     const [height] = await this.#heights();
     if (height === undefined) return undefined;
-    return { height: BigInt(height), chunks: createReadStream(this.#fileOf(height)) };
+    return { height: BigInt(height), chunks: chunksOf(this.#fileOf(height)) };
   }
 
   async prepare(minHeight: bigint): Promise<bigint | undefined> {
@@ -119,6 +119,11 @@ export class SnapshotFiles implements Snapshots {
       .map(Number)
       .sort((a, b) => b - a);
   }
+}
+
+/** Opens the file only once it is read, so that a transfer which fails before leaves nothing open. */
+async function* chunksOf(file: string): AsyncGenerator<Uint8Array> {
+  yield* createReadStream(file);
 }
 
 const checksumFile = (snapshot: string): string => `${snapshot}.sha256`;

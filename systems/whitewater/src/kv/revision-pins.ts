@@ -3,6 +3,7 @@
  * compaction, for as long as their client takes. If the store needs that memory, they are aborted.
  */
 
+import { openReader } from "@coracle/base/readers";
 import { refuse } from "../refusals.ts";
 import { type Footprint, minus, plus } from "../store/footprint.ts";
 import type { Store } from "../store/types.ts";
@@ -43,7 +44,7 @@ export class RevisionPins {
   }
 }
 
-/** Yields the chunks while their revisions are pinned. Throws WhitewaterError `answer-dropped`. */
+/** Yields the chunks while their revisions are pinned and the client reads. Throws WhitewaterError `answer-dropped`. */
 export const whilePinned = <T>(
   pinRevisions: Kv["pinRevisions"],
   chunks: AsyncIterable<T>,
@@ -54,17 +55,23 @@ async function* yieldWhilePinned<T>(
   pinRevisions: Kv["pinRevisions"],
   source: { chunks: AsyncIterator<T> | undefined },
 ) {
-  const release = pinRevisions(() => {
+  const reader = openReader({ owner: "a backup or a long answer" });
+  const drop = (): void => {
     source.chunks = undefined;
-  });
+    reader.close();
+    release();
+  };
+  const release = pinRevisions(drop);
+  reader.signal.addEventListener("abort", drop);
   try {
     for (;;) {
       const next = await source.chunks?.next();
       if (next === undefined) throw refuse("answer-dropped");
       if (next.done === true) return;
+      reader.progress();
       yield next.value;
     }
   } finally {
-    release();
+    drop();
   }
 }

@@ -1,6 +1,7 @@
 /** Scans the whole UTXO set: to count its coins, to hash them, or to search them. */
 
 import { createHash } from "node:crypto";
+import { watchStream } from "@coracle/base/readers";
 import { sha256 } from "../../primitives/hash.ts";
 import { TimeSlicer } from "../../time-slices.ts";
 import { muHashDigest, muHashElement, muHashProduct } from "../muhash.ts";
@@ -25,7 +26,7 @@ export const startScan = (
 ): Promise<RowScan> =>
   serial.run(async () => ({
     entry: tree.tip,
-    rows: checkedCoinRows(database),
+    rows: watchStream({ owner: "a scan of the UTXO set" }, checkedCoinRows(database)),
   }));
 
 export async function* coinBatches(rows: RowScan["rows"]): AsyncIterable<readonly CoinItem[]> {
