@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ExpiryHeap } from "../src/store/expiry-heap.ts";
+import { ExpiryHeap, type HeapEntry } from "../src/store/expiry-heap.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 
 /** A heap over a plain map. The map decides which entries are current. */
@@ -29,7 +29,24 @@ describe("the heap of expiring keys", () => {
       if (i % 100 > 0) continue;
       const time = pick(60);
       expect([...due.before(time)].map(({ id }) => id)).toEqual(sorted(current, time));
+      const [after, ...rest] = [...due.before(time)].slice(pick(20));
+      if (after) expect([...due.before(time, after)]).toEqual(rest);
     }
+  });
+
+  it.each(["deleted", "skipped"])("does not look again at the keys that earlier scans have %s", (how) => {
+    const current = new Map(Array.from({ length: 2000 }, (_, i) => [`k${i}`, i]));
+    let lookups = 0;
+    const due = new ExpiryHeap((id, expiresAt) => ++lookups > 0 && current.get(id) === expiresAt);
+    for (const [id, expiresAt] of current) due.add({ id, expiresAt }, current.size);
+    let after: HeapEntry | undefined;
+    for (let time = 10; time <= 2000; time += 10) {
+      const taken = [...due.before(time, after)];
+      expect(taken).toHaveLength(10);
+      if (how === "skipped") after = taken.at(-1);
+      else for (const { id } of taken) current.delete(id);
+    }
+    expect(lookups).toBeLessThan(3 * 2000);
   });
 
   it("does not accumulate entries for a key that is set repeatedly", () => {

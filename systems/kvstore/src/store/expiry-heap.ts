@@ -1,7 +1,7 @@
 /**
- * Finds the changed keys that expire first: a heap ordered by expiry, then key. When a key changes, its older entry
- * stays in the heap and is skipped when it is reached. Once more than half of the entries are outdated, all of these
- * are dropped.
+ * Finds the changed keys that expire first, ordered by expiry, then key. New entries go into a heap. Those that a scan
+ * has reached move to a sorted list, so that the next scan can begin anywhere among them. When a key changes, its older
+ * entry stays until a scan reaches it, or until more than half of all entries are outdated.
  */
 export interface HeapEntry {
   /** The key as text; sorts as the key's bytes do. */
@@ -13,56 +13,59 @@ export interface HeapEntry {
 const MIN_COMPACTION_SIZE = 64;
 
 export class ExpiryHeap {
-  readonly #isCurrent: (id: string, expiresAt: number) => boolean;
+  readonly #isCurrent: (entry: HeapEntry) => boolean;
+  /** Invariant: none of these comes after an entry of the heap. */
+  #sorted: HeapEntry[] = [];
   #heap: HeapEntry[] = [];
 
-  /** `isCurrent` returns whether the key still has that expiry. */
+  /** `isCurrent` returns whether the key still has that expiry. If it gets it back later, add it again. */
   constructor(isCurrent: (id: string, expiresAt: number) => boolean) {
-    this.#isCurrent = isCurrent;
+    this.#isCurrent = ({ id, expiresAt }) => isCurrent(id, expiresAt);
   }
 
-  /** Entries in the heap, including outdated ones. */
+  /** All entries, including outdated ones. */
   get size(): number {
-    return this.#heap.length;
+    return this.#sorted.length + this.#heap.length;
   }
 
   /** `currentCount`: how many keys have an expiry now. */
   add(entry: HeapEntry, currentCount: number): void {
-    if (this.#heap.length > MIN_COMPACTION_SIZE && this.#heap.length > 2 * currentCount) this.#compact();
-    const heap = this.#heap;
-    let at = heap.length;
-    while (at > 0) {
-      const above = (at - 1) >> 1;
-      const parent = heap[above] as HeapEntry;
-      if (compare(parent, entry) <= 0) break;
-      heap[at] = parent;
-      at = above;
-    }
-    heap[at] = entry;
+    if (this.size > MIN_COMPACTION_SIZE && this.size > 2 * currentCount) this.#compact();
+    const sorted = this.#sorted;
+    while (sorted.length > 0 && compare(sorted.at(-1) as HeapEntry, entry) > 0)
+      push(this.#heap, sorted.pop() as HeapEntry);
+    push(this.#heap, entry);
   }
 
   /**
-   * Keys that expire before `time`, the earliest first, and those with equal expiry in byte order of their keys. The
-   * cost depends only on how many are taken.
+   * The keys after `after` that expire before `time`, the earliest first, and those with equal expiry in byte order of
+   * their keys. The cost depends on how many are taken, and not on how many earlier scans have taken.
    */
-  *before(time: number): Generator<HeapEntry> {
-    const heap = this.#heap;
-    // In a heap no entry comes before its parent, so the next one is always among these. They are sorted so that the
-    // next one is last.
-    const frontier = heap.length > 0 ? [0] : [];
-    let last: HeapEntry | undefined;
-    for (let at = frontier.pop(); at !== undefined; at = frontier.pop()) {
-      const entry = heap[at] as HeapEntry;
-      if (entry.expiresAt >= time) return;
-      if (!(last && compare(last, entry) === 0) && this.#isCurrent(entry.id, entry.expiresAt)) yield entry;
-      last = entry;
-      for (const child of [2 * at + 1, 2 * at + 2]) if (child < heap.length) insert(frontier, child, heap);
+  *before(time: number, after?: HeapEntry): Generator<HeapEntry> {
+    for (let entry = this.#firstAfter(after); entry && entry.expiresAt < time; entry = this.#firstAfter(entry))
+      yield entry;
+  }
+
+  /** Drops the outdated entries that it passes. */
+  #firstAfter(after: HeapEntry | undefined): HeapEntry | undefined {
+    const sorted = this.#sorted;
+    const start = after ? countUpTo(sorted, after) : 0;
+    let end = start;
+    while (end < sorted.length && !this.#isCurrent(sorted[end] as HeapEntry)) end++;
+    if (end > start) sorted.splice(start, end - start);
+    if (start < sorted.length) return sorted[start];
+    for (let entry = pop(this.#heap); entry; entry = pop(this.#heap)) {
+      if (!this.#isCurrent(entry)) continue;
+      sorted.push(entry);
+      if (!after || compare(entry, after) > 0) return entry;
     }
+    return undefined;
   }
 
   #compact(): void {
     // A sorted list is a valid heap.
-    this.#heap = this.#heap.filter(({ id, expiresAt }) => this.#isCurrent(id, expiresAt)).sort(compare);
+    this.#heap = this.#heap.filter(this.#isCurrent).sort(compare);
+    this.#sorted = this.#sorted.filter(this.#isCurrent);
   }
 }
 
@@ -71,15 +74,41 @@ function compare(a: HeapEntry, b: HeapEntry): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }
 
-/** Inserts so that `frontier` stays sorted, with the entry that comes first in last position. */
-function insert(frontier: number[], child: number, heap: readonly HeapEntry[]): void {
-  const entry = heap[child] as HeapEntry;
+/** How many of the sorted entries don't come after `entry`. */
+function countUpTo(sorted: readonly HeapEntry[], entry: HeapEntry): number {
   let low = 0;
-  let high = frontier.length;
+  let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (compare(heap[frontier[middle] as number] as HeapEntry, entry) >= 0) low = middle + 1;
+    if (compare(sorted[middle] as HeapEntry, entry) <= 0) low = middle + 1;
     else high = middle;
   }
-  frontier.splice(low, 0, child);
+  return low;
+}
+
+function push(heap: HeapEntry[], entry: HeapEntry): void {
+  let at = heap.length;
+  while (at > 0) {
+    const above = (at - 1) >> 1;
+    const parent = heap[above] as HeapEntry;
+    if (compare(parent, entry) <= 0) break;
+    heap[at] = parent;
+    at = above;
+  }
+  heap[at] = entry;
+}
+
+function pop(heap: HeapEntry[]): HeapEntry | undefined {
+  const first = heap[0];
+  const last = heap.pop();
+  if (!last || heap.length === 0) return first;
+  let at = 0;
+  for (let child = 1; child < heap.length; child = 2 * at + 1) {
+    if (child + 1 < heap.length && compare(heap[child + 1] as HeapEntry, heap[child] as HeapEntry) < 0) child++;
+    if (compare(last, heap[child] as HeapEntry) <= 0) break;
+    heap[at] = heap[child] as HeapEntry;
+    at = child;
+  }
+  heap[at] = last;
+  return first;
 }

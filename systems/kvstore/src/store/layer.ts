@@ -120,9 +120,8 @@ export class Layer implements LowerLayer {
    */
   *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
     const { overlay } = this;
-    const changed = overlay.expiringBefore(time);
+    const changed = overlay.expiringBefore(time, after);
     let next = changed.next().value;
-    while (after && next && !isBefore(after, next)) next = changed.next().value;
     const { shadowedUntil } = overlay;
     let isShadowed = !after || (shadowedUntil !== undefined && !isBefore(shadowedUntil, after));
     for (const row of overlay.hidesLower ? [] : this.lower.expiringBefore(time, isShadowed ? shadowedUntil : after)) {

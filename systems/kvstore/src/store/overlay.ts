@@ -269,9 +269,10 @@ export class Overlay {
     }
   }
 
-  /** Keys that expire before `time`, the earliest first, and those with equal expiry in key order. */
-  *expiringBefore(time: number): Generator<ExpiringKey> {
-    for (const { id, expiresAt } of this.#expiryHeap.before(time)) yield { key: fromLatin1(id), expiresAt };
+  /** The keys after `after` that expire before `time`, the earliest first, and those with equal expiry in key order. */
+  *expiringBefore(time: number, after?: ExpiringKey): Generator<ExpiringKey> {
+    const start = after && { id: keyTextOf(after.key), expiresAt: after.expiresAt };
+    for (const { id, expiresAt } of this.#expiryHeap.before(time, start)) yield { key: fromLatin1(id), expiresAt };
   }
 
   #trackNewKey(key: Uint8Array, countBefore: number): void {
