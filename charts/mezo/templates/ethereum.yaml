@@ -37,6 +37,7 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           volumeMounts:
             - { name: data, mountPath: /data }

@@ -55,6 +55,7 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           {{- include "common.extraField" (list $c "volumeMounts" "extraVolumeMounts") | nindent 10 }}
         {{- include "common.list" $c.root.Values.extraContainers | nindent 8 }}

@@ -72,6 +72,7 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           volumeMounts:
             - { name: mezo-node-config, mountPath: /mnt/.mezod/config }

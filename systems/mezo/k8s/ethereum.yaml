@@ -46,6 +46,7 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           resources:
             requests: { cpu: 50m, memory: 128Mi }

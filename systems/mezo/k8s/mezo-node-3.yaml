@@ -87,6 +87,7 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz/live, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           resources:
             requests: { cpu: 100m, memory: 256Mi }

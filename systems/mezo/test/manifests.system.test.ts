@@ -103,3 +103,8 @@ describe.runIf(kubectl)("the overlay for Google Cloud", () => {
     expect(find(rendered, "BackendConfig", "mezo-rpc-ws-backend-config").spec.timeoutSec).toBe(1800);
   });
 });
+
+it("liveness probes leave a busy container five seconds for its answer", () => {
+  const containers = objects.flatMap(({ spec }) => spec?.template?.spec.containers ?? []);
+  expect(new Set(containers.map(({ livenessProbe }) => livenessProbe.timeoutSeconds))).toEqual(new Set([5]));
+});
