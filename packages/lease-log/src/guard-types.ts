@@ -56,7 +56,7 @@ export interface MemberLog extends OpenReplicatedLog {
   stop(beforeClose?: BeforeClose): Promise<void>;
   /** The wall-clock time to put into commands. Cheap. */
   time(): ClusterTime;
-  /** For a state machine whose `apply` left entries for later: calls `apply` with them again. */
+  /** @deprecated Implement `StateMachine.backpressure`, instead of leaving entries of `apply` for later. */
   resumeApply(): void;
   readonly forwarding: Forwarding;
 }

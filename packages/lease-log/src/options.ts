@@ -156,7 +156,7 @@ export interface ReplicatedLogOptions {
    * command that one of them can't apply.
    */
   readonly commandsVersion?: number | undefined;
-  /** Without this, every entry is applied as soon as it is committed. A primary always does that. */
+  /** Without this, every entry is applied on the event loop. A primary always does that. */
   readonly longEntries?: LongEntryPreparer | undefined;
   readonly clock?: LogClock | undefined;
   /** Whole milliseconds since 1970; default `Date.now`. Only `time()` depends on it. */

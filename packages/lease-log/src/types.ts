@@ -31,10 +31,17 @@ export interface StateMachine {
    */
   apply(entries: readonly Entry[]): readonly unknown[];
   /**
-   * A consistent copy of the state, taken while writes go on. `at` is the last entry that it includes. The caller
-   * drains or destroys the stream. `sizeBytes` is about how much the state takes on disk.
+   * Undefined, unless so much waits for the disk that no more should be applied. Then a promise that settles once some
+   * of it is written. Asked before each entry, except on a primary for those of its own epoch, so it must be cheap.
    */
-  snapshot(): Promise<{
+  backpressure?(): Promise<unknown> | undefined;
+  /** About how much the state takes on disk. If the log is larger, an empty member gets a snapshot. Must be cheap. */
+  sizeBytes?(): number;
+  /**
+   * A consistent copy of the state, taken while writes go on. `at` is the last entry that it includes. The caller
+   * drains or destroys the stream. `sizeBytes` is about how much the state takes on disk. `owner` is for the log.
+   */
+  snapshot(owner?: string): Promise<{
     readonly at: Position;
     readonly chunks: AsyncIterable<Uint8Array>;
     readonly sizeBytes?: number;
@@ -201,6 +208,11 @@ export interface ReplicatedLog {
   refusal(): LeaseLogError | undefined;
   /** Whether a read of the local state would be linearizable right now, without waiting. */
   canRead(): boolean;
+  /**
+   * Whether this is a primary whose state still lacks entries of earlier epochs. Before you propose what depends on the
+   * state, wait for `readBarrier` then.
+   */
+  isReplaying(): boolean;
   /** Resolves once a local read is linearizable; rejects with `not-primary`. Cheap while the term is valid. */
   readBarrier(): Promise<void>;
   /**

@@ -194,8 +194,8 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken core",
     [
       "leads while it still precomputes a slow entry",
       LONG_ENTRIES,
-      inApplier("|| this.#core.isLeading ", ""),
-      /is behind/,
+      inApplier("this.#core.isLeading ? undefined : ", ""),
+      /waits for a preparation/,
     ],
     ["drops the entries queued behind a slow one", LONG_ENTRIES, inApplier("to <= this.#applied", "to > 0"), /ends at/],
   ])("%s", { timeout: 120_000 }, async (_, options, brokenBy, problem) => {

@@ -23,14 +23,14 @@ function crash(): void {
       return super.apply(entries);
     }
   }
-  watch(new Crashing()).apply(ENTRIES);
+  watch(new Crashing()).apply(ENTRIES, () => true);
   writeFileSync(path, marker);
 }
 
 it("an entry that ends three processes is named by the fourth, and tried again by the fifth", () => {
   for (let i = 0; i < 3; i++) crash();
   expect(crash).toThrow(/^entry 7:2 can't be applied: the process crashed or hung/);
-  expect(watch(new ListMachine()).apply(ENTRIES)).toEqual([1, 2, 3]);
+  expect(watch(new ListMachine()).apply(ENTRIES, () => true)).toEqual([1, 2, 3]);
   expect(watch(new ListMachine()).suspects.to).toBe(0);
 });
 

@@ -91,3 +91,15 @@ it("stopping the applier waits for the running apply, and a failed apply is repo
   await until(() => other.failures.length > 0, "the failure");
   expect([failures, other.failures]).toEqual([[], [new RangeError("no")]]);
 });
+
+it("a member that catches up lets the event loop run between costly entries", async () => {
+  const { machine, applier } = open(Array.from({ length: 1000 }, (_, i) => command(i + 1, "a")));
+  machine.stateMachine.apply = (entries) => {
+    for (const end = performance.now() + entries.length / 10; performance.now() < end; );
+    return machine.list.apply(entries);
+  };
+  applier.advance(1000);
+  await new Promise(setImmediate);
+  expect(applier.applied).toBeLessThan(500);
+  await applier.waitFor(1000);
+});

@@ -72,9 +72,15 @@ describe("the writes of several clients", () => {
       freezeClock: () => {},
       scratch: () => expect.fail("nothing is planned"),
     };
-    const proposer = new Proposer({ propose, readBarrier: async () => {} }, store, () => null, NO_LIMITS, {
-      prepareEntry: () => expect.fail("nothing is long"),
-    });
+    const proposer = new Proposer(
+      { propose, readBarrier: async () => {}, isReplaying: () => false },
+      store,
+      () => null,
+      NO_LIMITS,
+      {
+        prepareEntry: () => expect.fail("nothing is long"),
+      },
+    );
     const send = (sizeBytes: number) =>
       proposer.propose(write(sizeBytes), { acknowledged: () => {}, failed: expect.fail });
     for (let i = 0; i < 3; i++) send(1);

@@ -23,7 +23,7 @@ async function latenciesDuring({ flushMs, fill, addedFill }) {
     store.fill = Math.min(1, store.fill + addedFill);
     return [];
   };
-  const proposer = new Proposer({ propose }, store, () => null, NO_LIMITS, {});
+  const proposer = new Proposer({ propose, isReplaying: () => false }, store, () => null, NO_LIMITS, {});
   const latencies: number[] = [];
   const send = (): void => {
     const sentAt = performance.now();

@@ -58,6 +58,7 @@ export class Core {
       isVerified: false,
       scrubbedAt: -Infinity,
       isInstalling: false,
+      isSnapshotCheaper: false,
       isLeaving: false,
       isFull: false,
       progressAt: now,

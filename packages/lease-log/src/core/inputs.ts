@@ -39,7 +39,11 @@ type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
 };
 
 export const INPUTS: Handlers<Input, []> = {
-  tick: (step) => onTick(step),
+  tick: (step, { isSnapshotCheaper = step.node.isSnapshotCheaper }) => {
+    step.node.isSnapshotCheaper = isSnapshotCheaper;
+    onTick(step);
+  },
+  resume: (step) => acknowledge(step, 0),
   propose: (step, { count }) => propose(step, count),
   durable: (step, { index }) => onDurable(step, index),
   message: (step, { from, message }) => MESSAGES[message.type](step, message as never, from),

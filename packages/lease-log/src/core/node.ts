@@ -161,6 +161,8 @@ export interface NodeState {
   /** When the last scrub for a repair began that found nothing. */
   scrubbedAt: number;
   isInstalling: boolean;
+  /** Whether an empty replica is better served with a snapshot than with the whole log. */
+  isSnapshotCheaper: boolean;
   isLeaving: boolean;
   /** Whether this disk is full. The primary is told, and does not hand over to such a replica. */
   isFull: boolean;

@@ -1,7 +1,7 @@
 /**
  * The primary's side of replication to one replica, which is in one of three states. `probing`: a probe starts a new
  * numbered session, and the answer shows the common prefix of both logs. `streaming`: entries after that prefix are
- * sent and acknowledged. `snapshot`: the log can't repair the replica, so it gets a copy of the state.
+ * sent and acknowledged. `snapshot`: the replica gets a copy of the state instead.
  */
 
 import { idleHeartbeatMs } from "./idle.ts";
@@ -91,7 +91,8 @@ export function probe(step: Step, leading: LeaderState, replica: ReplicaProgress
 
 /**
  * Handles a replica's answer to a probe (guarantee 4 of the README). It is sent the log after the common prefix. It
- * gets a snapshot if the log no longer reaches back that far, or if it has applied more than the common prefix.
+ * gets a snapshot if the log no longer reaches back that far, if it has applied more than the common prefix, or if it is
+ * empty and that is cheaper.
  */
 export function onState(step: Step, leading: LeaderState, replica: ReplicaProgress, state: StateMessage): void {
   const { node, out, at } = step;
@@ -105,7 +106,10 @@ export function onState(step: Step, leading: LeaderState, replica: ReplicaProgre
   // Commits may count on what an in-sync or joining replica holds, so it must keep its data.
   const isDiscardingData = state.wantsSnapshot === true && !leading.awaited.includes(replica.id);
   if (isDiscardingData && at.now < replica.snapshotBackoff.at) return;
-  if (prefix !== undefined && prefix >= state.applied && !isDiscardingData) {
+  // A copy of an empty state would leave the replica empty. After a snapshot has failed, the log may still work.
+  const mayCopy = node.applied > 0 && replica.snapshotBackoff.ms === 0;
+  const prefersSnapshot = node.isSnapshotCheaper && state.shape.last === 0 && mayCopy;
+  if (prefix !== undefined && prefix >= state.applied && !isDiscardingData && !prefersSnapshot) {
     replica.state = "streaming";
     replica.next = prefix + 1;
     replica.match = 0;

@@ -73,7 +73,10 @@ export interface StepTime {
 }
 
 export type Input =
-  | { readonly type: "tick" }
+  /** `isSnapshotCheaper`: whether a copy of the state would now cost less than the whole log. */
+  | { readonly type: "tick"; readonly isSnapshotCheaper?: boolean }
+  /** The driver goes on applying entries, and may now acknowledge more of them. */
+  | { readonly type: "resume" }
   | { readonly type: "propose"; readonly count: number }
   /** The log is durable up to `index`. */
   | { readonly type: "durable"; readonly index: number }

@@ -26,12 +26,13 @@ import { type RoleState, Roles } from "./roles.ts";
 import type { Settings } from "./settings.ts";
 import { leaveGroup, successors } from "./shutdown.ts";
 import { SnapshotExchange } from "./snapshots.ts";
+import { HALTED, withLagBytes } from "./status.ts";
 import { type InputPayload, isOffFastPath, Stepper } from "./stepper.ts";
 import type { Storage } from "./storage.ts";
 import { Ticker } from "./ticker.ts";
 import { createTransport, sendMessage } from "./transport.ts";
 
-const HALTED = { role: "replica", primary: undefined, inSync: [], replicas: [], staleMs: Infinity } as const;
+const RESUME: Input = { type: "resume" };
 
 /** Submits every event to `Stepper` as an input. `#perform` hands each step's effects to the parts that run them. */
 export class LogDriver implements MemberLog {
@@ -95,7 +96,7 @@ export class LogDriver implements MemberLog {
     this.integrity = new Integrity(settings, { ...parts, submit, fail: (error) => this.#fail(error) });
     const watched = { ...settings, stateMachine: this.integrity.watched };
     this.#appender = new Appender(core, storage, this.#proposals, { durable: submit, fail });
-    this.#applier = new Applier(core, storage, this.#proposals, watched, () => this.resumeApply());
+    this.#applier = new Applier(core, storage, this.#proposals, watched, () => setImmediate(submit, RESUME));
     this.#feeder = new Feeder(core, storage, this.#endpoint, settings, submit, onReadError);
     const lease = new LeaseWatch(settings.election, settings.clock, submit, core);
     this.#ticker = new Ticker(settings, {
@@ -212,6 +213,10 @@ export class LogDriver implements MemberLog {
     return this.#requests.canRead();
   }
 
+  isReplaying(): boolean {
+    return this.#requests.isReplaying();
+  }
+
   readCommitted(from: number, maxBytes: number, mayRead = this.canRead()): Promise<CommittedEntries | undefined> {
     const end = mayRead ? this.#settings.stateMachine.applied().index : undefined;
     return readCommitted({ core: this.#core, storage: this.#storage, integrity: this.integrity, end }, from, maxBytes);
@@ -255,14 +260,10 @@ export class LogDriver implements MemberLog {
 
   status(): LogStatus {
     const status = this.#core.status(this.#settings.clock.now());
-    const replicas = status.replicas.map((replica) => ({
-      ...replica,
-      lagBytes: replica.lagEntries === 0 ? 0 : this.#storage.bytesAfter(replica.durableIndex),
-    }));
     const blocked = this.#requests.failure?.message ?? this.#diskFull.problem ?? status.blocked;
     if (this.#requests.failure && this.#requests.failure.code !== "closed")
       return { ...status, ...HALTED, applied: this.#settings.stateMachine.applied(), blocked };
-    return { ...status, ...this.#applier.lag, replicas, blocked };
+    return { ...status, ...this.#applier.lag, replicas: withLagBytes(status.replicas, this.#storage), blocked };
   }
 
   subscribe(listener: (state: RoleState) => void): () => void {
@@ -297,7 +298,7 @@ export class LogDriver implements MemberLog {
     this.integrity.tick();
     if (this.#requests.failure) return;
     lease.check();
-    this.#stepper.submit({ type: "tick" });
+    this.#stepper.submit({ type: "tick", isSnapshotCheaper: this.#snapshots.isCheaperThanLog });
     this.#storage.cache.trim(this.#settings.stateMachine.applied().index, this.#core.replicated);
     if (this.#compaction.isDue) this.#compact();
     const isFull = this.#diskFull.pollChange(this.#settings.isFull());
@@ -329,8 +330,7 @@ export class LogDriver implements MemberLog {
     else if (payload.proposals) this.#requests.refuseAll(payload);
     for (const { to, message } of batch.sends) sendMessage(this.#endpoint, to, this.#applier.limit(message));
     this.#feeder.feed(batch.feeds);
-    this.#applier.advance(batch);
-    if (input.type === "tick") this.#applier.resume();
+    this.#applier.advance(input, batch);
     if (this.#requests.failure) return;
     if (batch.lost !== undefined) this.#rejectPending(batch.lost);
     if (isOffFastPath(input, batch)) this.#performSlowPath(input, batch);

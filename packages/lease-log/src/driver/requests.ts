@@ -93,6 +93,11 @@ export class Requests {
     return this.#core.canRead(this.#hooks.stepTime(), this.#settings.stateMachine.applied().index);
   }
 
+  isReplaying(): boolean {
+    const { leadingEpoch } = this.#core;
+    return !this.failure && leadingEpoch !== undefined && this.#settings.stateMachine.applied().epoch < leadingEpoch;
+  }
+
   refuseAll({ proposals = [] }: InputPayload): void {
     for (const proposal of proposals) this.#proposals.refuse(proposal, this.#notPrimary());
   }

@@ -3,6 +3,7 @@
  * Installing overwrites the replica's data in place. So the replica first sets `isComplete: false` in its meta file,
  * which keeps it from becoming primary, even after a crash, until it has caught up again.
  */
+import { whileReading } from "@coracle/base/readers";
 import type { WireEndpoint } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
 import type { Position } from "../types.ts";
@@ -19,6 +20,8 @@ interface SnapshotOffer {
 }
 
 const EMPTY_LOG_POSITION: Position = { epoch: 0, index: 0 };
+/** A log of up to this size is replayed in a moment. */
+const SHORT_LOG_BYTES = 1 << 20;
 
 export interface SnapshotHooks {
   /** Keeps the log after the current state, until the returned function is called. */
@@ -50,19 +53,29 @@ export class SnapshotExchange {
     this.#hooks = hooks;
   }
 
+  /** A byte of the log costs more than a byte of a copy, since it is executed, and written twice. */
+  get isCheaperThanLog(): boolean {
+    const stateBytes = this.#settings.stateMachine.sizeBytes?.() ?? Infinity;
+    return this.#storage.bytesAfter(0) > Math.max(SHORT_LOG_BYTES, stateBytes);
+  }
+
   /** Resolves with whether the replica installed the snapshot. Never rejects. */
   async send(endpoint: WireEndpoint, to: string, epoch: number): Promise<boolean> {
-    const { stateMachine, clock, logger, metrics } = this.#settings;
+    const { stateMachine, clock, logger, metrics, dir } = this.#settings;
     const startedAt = clock.now();
+    const owner = `a snapshot for ${to}`;
+    const files = { dir, sizeBytes: () => this.#storage.sizeBytes };
     const unpin = this.#hooks.pin();
     try {
-      const { at, chunks, sizeBytes } = await stateMachine.snapshot().catch(this.#reportAndThrow);
+      const { at, chunks, sizeBytes } = await stateMachine.snapshot(owner).catch(this.#reportAndThrow);
       const counter = { bytes: 0 };
-      await endpoint.stream(
-        to,
-        Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
-        countingBytes(this.#reportingErrors(chunks), counter),
-        this.#abort.signal,
+      await whileReading({ owner, files }, chunks, (watched, deadline) =>
+        endpoint.stream(
+          to,
+          Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
+          countingBytes(this.#reportingErrors(watched), counter),
+          AbortSignal.any([this.#abort.signal, deadline]),
+        ),
       );
       metrics.snapshotSent?.(to, at, counter.bytes, clock.now() - startedAt);
       logger.info({ to, at, sizeBytes: counter.bytes }, "sent a snapshot");

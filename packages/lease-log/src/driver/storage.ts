@@ -15,7 +15,8 @@ import { EntryCache } from "./cache.ts";
 import { type Block, blockOf, encodeBase, epochOf, isBase, recordsOf } from "./entries.ts";
 import { emptyMeta, readMeta, writeMeta } from "./meta-file.ts";
 
-const READ_BYTES = 4 << 20;
+/** What is read at once is decoded without yielding. */
+const READ_BYTES = 1 << 20;
 /** A sparse index maps an entry to its byte offset about this often, to estimate the size of a range. */
 const INDEX_INTERVAL_BYTES = 256 << 10;
 

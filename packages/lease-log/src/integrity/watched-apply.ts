@@ -12,7 +12,7 @@ import { LeaseLogError } from "../errors.ts";
 import type { Entry, Position, StateMachine } from "../types.ts";
 import { ApplyMarker, type Suspects } from "./apply-marker.ts";
 
-const MAX_CRASHES = 2;
+const MAX_CRASHES = 3;
 const EMPTY = new Uint8Array(0);
 
 export interface ApplyFailure {
@@ -26,7 +26,7 @@ export interface ApplyFailure {
 
 interface Dependencies {
   readonly dir: string;
-  readonly stateMachine: Pick<StateMachine, "applied" | "apply">;
+  readonly stateMachine: Pick<StateMachine, "applied" | "apply" | "backpressure">;
   readonly digests: Pick<DigestRequests, "stopIndex" | "applied">;
   readonly lastAtStart: number;
   isSkipped(entry: Position): boolean;
@@ -56,27 +56,32 @@ export class WatchedApply {
     return this.#deps.stateMachine.applied();
   }
 
-  /** May apply only the first entries. Throws LeaseLogError `failed`. */
-  apply(entries: readonly Entry[]): readonly unknown[] {
+  backpressure(): Promise<unknown> | undefined {
+    return this.#deps.stateMachine.backpressure?.();
+  }
+
+  /**
+   * May apply only the first entries. With `mayGoOn`, it applies them one by one, and asks after each. Entries from
+   * before the start must be applied in that way. Throws LeaseLogError `failed`.
+   */
+  apply(entries: readonly Entry[], mayGoOn?: () => boolean): readonly unknown[] {
     const results: (readonly unknown[])[] = [];
     for (let done = 0; done < entries.length; ) {
       const { index } = entries[done] as Entry;
-      const count = Math.min(entries.length - done, this.#batchEnd(index) - index + 1);
+      const count = Math.min(mayGoOn ? 1 : entries.length - done, this.#batchEnd(index) - index + 1);
       if (count <= 0) break;
       results.push(this.#applyBatch(count === entries.length ? entries : entries.slice(done, done + count)));
       const applied = this.applied().index;
       this.#deps.digests.applied(applied);
-      if (applied < index + count - 1) break;
       done += count;
+      if (applied < index + count - 1 || (done < entries.length && mayGoOn?.() === false)) break;
     }
     this.#marker.clear();
     return results.length === 1 ? (results[0] as readonly unknown[]) : results.flat();
   }
 
   #batchEnd(first: number): number {
-    const { from, to } = this.suspects;
-    const suspectsEnd = first > to ? Infinity : Math.max(first, from - 1);
-    return Math.min(suspectsEnd, Math.max(first, this.#deps.digests.stopIndex), this.#deps.maxIndex());
+    return Math.min(Math.max(first, this.#deps.digests.stopIndex), this.#deps.maxIndex());
   }
 
   #applyBatch(batch: readonly Entry[]): readonly unknown[] {

@@ -53,6 +53,7 @@ export const LONG_WORK: RunKind["options"] = {
 export const LONG_ENTRIES: RunKind["options"] = {
   fastFailover: "some",
   hasLongEntries: true,
+  isSnapshotCheaper: true,
   pace: { ...SHORT, faultyMs: 12_000, firstMs: [1000, 3000], gapMs: [500, 3000], pauseMs: 100 },
 };
 export const LOST_MEMBER: RunKind["options"] = {
@@ -161,6 +162,12 @@ export const KINDS: readonly RunKind[] = [
     does: { acknowledged: 5, reads: 3, epochs: 1, crashes: 1 },
   },
   { name: "bad disks", oneIn: 20, options: BAD_DISKS, does: { acknowledged: 15, reads: 10, epochs: 2, crashes: 3 } },
+  {
+    name: "bad disks, repaired by snapshots",
+    oneIn: 80,
+    options: { ...BAD_DISKS, isSnapshotCheaper: true },
+    does: { acknowledged: 15, reads: 10, epochs: 2, crashes: 3 },
+  },
   {
     name: "old volumes on most members",
     oneIn: 80,

@@ -1,4 +1,4 @@
-/** The driver's own applier on a simulated node, where every fifth write is long. */
+/** The driver's own applier on a simulated node, where every fifth write is long, and the others take some time. */
 import type { Random } from "@coracle/sim";
 import type { CoreConfig } from "../../src/core/types.ts";
 import { Applier } from "../../src/driver/applier.ts";
@@ -12,9 +12,12 @@ const SHORT = Buffer.of(0);
 const CACHE_BYTES = 30;
 /** The share of preparations that hang until the state machine gives them up. */
 const HANGS = 0.05;
+/** The share of entries before which the state machine waits for its disk. */
+const DISK_WAITS = 0.03;
 
 interface Hooks {
   applyTo(index: number): void;
+  onBroken(what: string): void;
   after(ms: number, task: () => void): () => void;
 }
 
@@ -31,6 +34,7 @@ export function applierWithLongEntries(node: SimNode, { timing }: CoreConfig, ra
   const prepare = () => ({
     // biome-ignore lint/suspicious/noThenProperty: the applier takes it for a promise
     then: (settle: () => void) => {
+      if (node.core.isLeading) hooks.onBroken("leads, and waits for a preparation");
       const stop = hooks.after(random.chance(HANGS) ? timing.maxBusyMs : random.between(10, 2000), settle);
       cancel = () => {
         stop();
@@ -39,19 +43,31 @@ export function applierWithLongEntries(node: SimNode, { timing }: CoreConfig, ra
       };
     },
   });
+  // biome-ignore lint/suspicious/noThenProperty: as above
+  const written = { then: (settle: () => void) => hooks.after(random.between(1, 200), settle) };
+  // The simulated time stands still within a step, so the applier's clock runs ahead of it.
+  let workedMs = 0;
+  const apply = (some: readonly Entry[], mayGoOn = () => true): void => {
+    for (const { index } of some) {
+      hooks.applyTo(index);
+      workedMs += random.between(0, 12);
+      if (!mayGoOn()) return;
+    }
+  };
   const settings = {
     timing,
-    clock: node.clock,
+    clock: { now: () => node.clock.now() + workedMs },
     limits: { cacheBytes: CACHE_BYTES },
     metrics: {},
     longEntries: { isLong: (command: Uint8Array) => command === LONG, prepare, cancel: () => cancel() },
     stateMachine: {
       applied: () => node.applied,
-      apply: (some: readonly Entry[]) => hooks.applyTo(some.at(-1)?.index ?? 0),
+      apply,
+      backpressure: () => (random.chance(DISK_WAITS) ? written : undefined),
     },
   };
   const storage = { cache: { entries }, bytesAfter: (index: number) => log.lastIndex - index };
   const proposals = { answer: () => ({ count: 0, oldestAt: 0 }) };
-  const wake = () => node.submit({ type: "tick" });
-  return new Applier(node.core, storage as never, proposals, settings as unknown as Settings, wake);
+  const resumeLater = () => hooks.after(10, () => node.submit({ type: "resume" }));
+  return new Applier(node.core, storage as never, proposals, settings as unknown as Settings, resumeLater);
 }

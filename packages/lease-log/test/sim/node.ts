@@ -94,6 +94,7 @@ export interface World {
    */
   readonly retainEntries: number;
   readonly hasLongEntries: boolean;
+  readonly isSnapshotCheaper: boolean;
   node(id: string): SimNode | undefined;
   onApplied(node: SimNode, at: Position, command: RegisterWrite | undefined): void;
   onAcknowledged(node: SimNode, at: Position): void;
@@ -152,6 +153,7 @@ export class SimNode {
     this.#applier = world.hasLongEntries
       ? applierWithLongEntries(this, config, world.random, {
           applyTo: (index) => this.#apply(index),
+          onBroken: (what) => world.onBroken(this, what),
           after: (ms, task) => this.#after(ms, task),
         })
       : undefined;
@@ -369,17 +371,12 @@ export class SimNode {
     for (const { to, message } of batch.sends)
       this.#send(to, { message: this.#applier?.limit(message) ?? message, records: [] });
     for (const feed of batch.feeds) this.#feed(feed);
-    if (this.#applier) this.#advance(this.#applier, batch);
+    if (this.#applier) this.#applier.advance(input, batch);
     else if (batch.applyTo !== undefined) this.#apply(batch.applyTo);
     if (batch.record) this.#record(batch.record);
     for (const { to, session, epoch } of batch.snapshots) this.#snapshot(to, session, epoch);
     if (batch.stepDown) this.#elector.stepDown(batch.stepDown.to);
     if (batch.lost !== undefined) this.#lose();
-  }
-
-  #advance(applier: Applier, batch: EffectBatch): void {
-    applier.advance(batch);
-    if (this.core.isLeading && applier.lag) this.#world.onBroken(this, "leads with a state that is behind");
   }
 
   #append({ epoch, opens, skip }: NonNullable<EffectBatch["append"]>, records: readonly LogRecord[]): void {
@@ -469,7 +466,7 @@ export class SimNode {
     this.#awake(() =>
       this.submit({ type: "snapshot-offered", from, epoch }, [], (batch) => {
         if (!batch.install) return done(false);
-        this.#applier?.advance(batch);
+        this.#applier?.advance({ type: "snapshot-offered" }, batch);
         this.#isInstalling = true;
         this.#cuts++;
         this.disk.log.reset(1);
@@ -527,7 +524,7 @@ export class SimNode {
     if (this.#halted && this.#elector.termEpoch !== undefined) this.#elector.stepDown(undefined);
     this.#elector.tick();
     this.#primary.check();
-    this.submit({ type: "tick" });
+    this.submit({ type: "tick", isSnapshotCheaper: this.#world.isSnapshotCheaper });
   }
 
   #every(ms: number, task: () => void): void {

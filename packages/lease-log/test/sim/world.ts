@@ -41,6 +41,8 @@ export interface RunOptions {
   readonly fastFailover?: "all" | "some";
   /** Replicas take their time to prepare some of the entries. */
   readonly hasLongEntries?: boolean;
+  /** Empty members get a snapshot, although the log would do. */
+  readonly isSnapshotCheaper?: boolean;
 }
 
 export interface RunResult {
@@ -114,6 +116,7 @@ class Run implements World, Group {
   readonly ids: readonly string[];
   readonly retainEntries: number;
   readonly hasLongEntries: boolean;
+  readonly isSnapshotCheaper: boolean;
   readonly #options: RunOptions;
   readonly #minInSync: number;
   readonly #disks = new Map<string, NodeDisk>();
@@ -150,6 +153,7 @@ class Run implements World, Group {
     this.random = new Random(options.seed);
     this.ids = NODES;
     this.hasLongEntries = options.hasLongEntries ?? false;
+    this.isSnapshotCheaper = options.isSnapshotCheaper ?? false;
     this.retainEntries = this.random.chance(0.5) ? 40 : 5000;
     this.#minInSync = this.random.chance(0.3) ? 2 : 1;
     this.network = new Network(this.scheduler, this.random.fork(), ORDINARY_NETWORK);

@@ -9,6 +9,10 @@ import { entryName } from "./skipping.ts";
 /** Entries applied per turn of the event loop, and their bytes. Their results are all in memory at once. */
 const TURN_ENTRIES = 2048;
 const TURN_BYTES = 1 << 20;
+/** A turn also ends after this long, since small entries may be costly. */
+const TURN_MS = 10;
+/** The clock is read after this many entries. A leader's batches need no such limit: its clients wait for them. */
+const CATCH_UP_ENTRIES = 64;
 
 export interface ApplierHooks {
   applied(entries: readonly LogEntry[], results: readonly unknown[]): void;
@@ -116,11 +120,11 @@ export class Applier {
     await this.#running;
   }
 
-  /** Applies one batch synchronously, and the rest in later turns of the event loop. */
+  /** Applies the first entries synchronously, and the rest in later turns of the event loop. */
   #applyPending(): void {
     if (this.#running || this.#isStopped) return;
     try {
-      const pendingApply = this.#restore ? undefined : this.#applyBatch();
+      const pendingApply = this.#restore ? undefined : this.#applyTurn();
       if (pendingApply || this.#isBehind) this.#running = this.#run(pendingApply);
     } catch (error) {
       this.#fail(error);
@@ -136,7 +140,7 @@ export class Applier {
       await pendingApply;
       while (this.#isBehind && !this.#isStopped) {
         if (this.#restore) await this.#install();
-        else await this.#applyBatch();
+        else await this.#applyTurn();
         await new Promise((resolve) => setImmediate(resolve));
       }
     } catch (error) {
@@ -162,6 +166,17 @@ export class Applier {
     }
   }
 
+  /** Applies batches until the turn is used up. Returns a promise if the state machine needs more time. */
+  #applyTurn(): Promise<void> | undefined {
+    const [lastIndex, endsAt] = [this.#applied + TURN_ENTRIES, performance.now() + TURN_MS];
+    for (;;) {
+      const before = this.#applied;
+      const pendingApply = this.#applyBatch();
+      const mayGoOn = this.#applied > before && this.#applied < lastIndex && !this.#restore && !this.#isStopped;
+      if (pendingApply || !mayGoOn || performance.now() >= endsAt) return pendingApply;
+    }
+  }
+
   /**
    * Applies entries up to the next change of membership, because the state machine must hear of the change before any
    * later entry. Returns a promise if the state machine needs more time.
@@ -180,7 +195,8 @@ export class Applier {
   }
 
   #batchEnd(from: number): number {
-    const end = from + TURN_ENTRIES - 1;
+    const isServing = this.#core.isLeading && from > this.committedAtStart;
+    const end = from + (isServing ? TURN_ENTRIES : CATCH_UP_ENTRIES) - 1;
     if (from <= this.committedAtStart) return Math.min(end, this.committedAtStart);
     return from <= this.#singlyThrough ? from : end;
   }

@@ -23,7 +23,8 @@ const HARD_STATE_KIND = 1;
 const ENTRIES_KIND = 2;
 const BASE_KIND = 3;
 const ENTRIES_HEAD_BYTES = 7;
-const READ_BYTES = 4 << 20;
+/** What is read at once is decoded without yielding. */
+const READ_BYTES = 1 << 20;
 const REWRITTEN_RECORD_BYTES = 1 << 20;
 
 export class Storage {

@@ -15,7 +15,7 @@ export interface Backend {
   readonly store: Store;
   readonly log: Pick<
     ReplicatedLog,
-    "propose" | "refusal" | "canRead" | "readBarrier" | "commandsVersion" | "status" | "switchover"
+    "propose" | "refusal" | "canRead" | "isReplaying" | "readBarrier" | "commandsVersion" | "status" | "switchover"
   > &
     Partial<Pick<MemberLog, "dataId" | "readCommitted" | "forwarding">>;
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;

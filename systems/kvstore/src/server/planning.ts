@@ -5,6 +5,7 @@
  * data in between.
  */
 import { performance } from "node:perf_hooks";
+import type { ReplicatedLog } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
 import type { DryRun } from "../store/dry-run.ts";
 import { type Operation, operationSize } from "../store/entry.ts";
@@ -122,13 +123,20 @@ export function refuse(proposal: Proposal, error: unknown): void {
   else proposal.failed(error);
 }
 
-/** Drops the proposals whose `barrier` makes them wait, and passes each to `requeue` when its wait is over. */
+export const readsData = ({ operations, proposal }: QueuedWrite): boolean =>
+  typeof operations === "function" || proposal.hasReads === true || proposal.isCancelled !== undefined;
+
+/**
+ * Drops the proposals that must wait, and passes each to `requeue` when its wait is over. They wait for their `barrier`,
+ * and, if they read, until a new primary has applied what earlier ones have acknowledged.
+ */
 export const withoutDelayed = (
   waiting: readonly QueuedWrite[],
+  log: Pick<ReplicatedLog, "isReplaying" | "readBarrier">,
   requeue: (item: QueuedWrite) => void,
 ): readonly QueuedWrite[] =>
   waiting.filter((item) => {
-    const barrier = item.proposal.barrier?.();
+    const barrier = readsData(item) && log.isReplaying() ? log.readBarrier() : item.proposal.barrier?.();
     barrier?.then(
       () => requeue(item),
       (error: unknown) => item.proposal.failed(error),

@@ -22,7 +22,7 @@ import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { batchLength, MAX_ENTRY_OPERATIONS } from "./batch-size.ts";
 import { GroupCommitDelay } from "./group-commit-delay.ts";
-import { MAX_ENTRY_BYTES, planBatch, refuse, withoutDelayed } from "./planning.ts";
+import { MAX_ENTRY_BYTES, planBatch, readsData, refuse, withoutDelayed } from "./planning.ts";
 import type {
   BlockedClients,
   LongPlan,
@@ -54,6 +54,7 @@ const SERVE_BLOCKED_CLIENTS: QueuedWrite = {
   proposal: { acknowledged() {}, failed() {} },
 };
 
+type ProposerLog = Pick<ReplicatedLog, "propose" | "readBarrier" | "isReplaying">;
 type ProposerStore = Pick<
   Store,
   "timeMs" | "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
@@ -67,7 +68,7 @@ export class Proposer {
   maxGrowthBytes: (() => number) | undefined;
   /** Supplies a cheap write that must be applied before this long one begins. Called until it returns undefined. */
   takePrerequisite: ((long: QueuedLongWrite) => PlannedWrite | undefined) | undefined;
-  readonly #log: Pick<ReplicatedLog, "propose" | "readBarrier">;
+  readonly #log: ProposerLog;
   readonly #now: () => number;
   readonly #store: ProposerStore;
   readonly #query: Query;
@@ -88,7 +89,7 @@ export class Proposer {
   #commitDelayTimer: NodeJS.Timeout | undefined;
 
   constructor(
-    log: Pick<ReplicatedLog, "propose" | "readBarrier">,
+    log: ProposerLog,
     store: ProposerStore,
     query: Query,
     limits: WorkLimits,
@@ -201,7 +202,7 @@ export class Proposer {
       this.#fillBeforeBatch = this.#store.fill;
       const priority = this.#pendingLong ? undefined : this.takePriorityWrite?.();
       const taken = this.#pendingLong || priority?.needsOwnBatch ? [] : this.#takeBatch();
-      const batch = withoutDelayed(priority ? [priority, ...taken] : taken, (item) => this.#enqueue(item));
+      const batch = withoutDelayed(priority ? [priority, ...taken] : taken, this.#log, (item) => this.#enqueue(item));
       if (this.#pendingLong) this.#sendLong(this.#pendingLong);
       else if (batch.length > 0) this.#sendOrdinary(batch);
     }
@@ -301,11 +302,8 @@ export class Proposer {
   }
 
   /** Whether a dry run is needed: for a plan, reads or WATCH, or because a client is blocked on one of the keys. */
-  readonly #needsDryRun = ({ operations, proposal }: QueuedWrite): boolean =>
-    typeof operations === "function" ||
-    proposal.hasReads === true ||
-    proposal.isCancelled !== undefined ||
-    this.#blockedClients?.mayUnblock(operations) === true;
+  readonly #needsDryRun = (item: QueuedWrite): boolean =>
+    readsData(item) || this.#blockedClients?.mayUnblock(item.operations as readonly Operation[]) === true;
 
   /** Whether the estimated cost of all operations is low enough to skip the dry run. A plan's cost is unknown. */
   #isCheap(queued: readonly QueuedWrite[]): boolean {

@@ -2,16 +2,18 @@
 
 import type { Socket } from "node:net";
 import { damageIn } from "@coracle/base/integrity";
+import { ReaderError } from "@coracle/base/readers";
 import { messageOf } from "../errors.ts";
 import { drained } from "./sockets.ts";
 
-/** If the data turns out to be damaged, an error reply takes the place of the end. */
+/** If the data turns out to be damaged, or the client is too slow, an error reply takes the place of the end. */
 export async function streamSnapshot(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
     await sendChunks(socket, chunks);
   } catch (error) {
-    if (!damageIn(error)) throw error;
-    socket.write(`-MISCONF ${messageOf(error).replaceAll(/[\r\n]/g, " ")}\r\n`);
+    const prefix = error instanceof ReaderError ? "ERR" : damageIn(error) && "MISCONF";
+    if (!prefix) throw error;
+    socket.write(`-${prefix} ${messageOf(error).replaceAll(/[\r\n]/g, " ")}\r\n`);
   }
 }
 

@@ -12,6 +12,7 @@
 import { pause } from "@coracle/base/async";
 import { type Damage, damageIn } from "@coracle/base/integrity";
 import { readAhead } from "@coracle/base/lmdb";
+import type { WatchedStream } from "@coracle/base/readers";
 import { ABORT, open, type RootDatabase } from "lmdb";
 import { KvStoreError } from "../errors.ts";
 import { asDamage } from "./damage.ts";
@@ -107,6 +108,8 @@ export interface LmdbFile {
   release(): void;
   /** A view that stays the same while writes go on. Release it soon: it keeps old pages from being reused. */
   freeze(): FrozenView;
+  /** The snapshots that are being read. `close` aborts them. */
+  readonly copies: Set<WatchedStream<unknown>>;
   /** The file's size, and the free space in it that later writes reuse. Read this right after `renew`. */
   readonly use: FileUse;
   /** Whether the file and the disk have so little room that it only suffices to empty the data file. */
@@ -125,6 +128,7 @@ export interface LmdbFile {
 /** With `noSync`, nothing is durable. Other threads that open the file meanwhile inherit that. */
 export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
   const listeners: ((damage: Damage) => void)[] = [];
+  const copies: LmdbFile["copies"] = new Set();
   let view: View | undefined;
   let isClosed = false;
   const reported = (cause: unknown): unknown => {
@@ -177,6 +181,7 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
       }
     },
     freeze: () => freeze(meta, tables),
+    copies,
     get use() {
       return useOf(allTables);
     },
@@ -189,10 +194,11 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     onDamage: (listener) => void listeners.push(listener),
     reported,
     assertOpen: () => {
-      if (isClosed) throw new KvStoreError("closed", "The data file has been closed.");
+      if (isClosed) throw closedError();
     },
     close: async () => {
       isClosed = true;
+      for (const copy of copies) await copy.abort(closedError());
       view?.transaction.done();
       closing.abort();
       await Promise.all([formerClosed, env.close()]);
@@ -232,6 +238,8 @@ async function closeWhenUnread(env: RootDatabase<Buffer, Buffer>, signal: AbortS
   while ((await pause(READER_POLL_MS, signal)) && OPEN_READER.test(env.readerList()));
   await env.close();
 }
+
+const closedError = (): KvStoreError => new KvStoreError("closed", "The data file has been closed.");
 
 const readAheadIn = (dir: string, table: string): ReadAhead =>
   new ReadAhead((key, budgetBytes) => readAhead(dir, table, Buffer.concat([Buffer.of(KEY_PREFIX), key]), budgetBytes));

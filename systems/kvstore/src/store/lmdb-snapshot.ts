@@ -4,6 +4,8 @@
  * the store's own bookkeeping, from which the header is made.
  */
 
+import { dataFileBytes } from "@coracle/base/lmdb";
+import { watchStream } from "@coracle/base/readers";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { corrupt } from "./damage.ts";
@@ -20,20 +22,33 @@ import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 import { valueIn } from "./value.ts";
 
+/** Half of LMDB's slots for readers. If they ran out, the store's own reads would fail. */
+const MAX_COPIES = 32;
+
 /**
  * A replica's snapshot (`isForMember`) includes an unfinished restore. Read all chunks, or stop the iterator. It rejects
- * with `damaged` before the last frame if a row is corrupt or missing.
+ * with `damaged` before the last frame if a row is corrupt or missing, and with ReaderError at a deadline.
  */
 export function snapshotOf(
   lmdb: LmdbFile,
   dir: string,
   isForMember: boolean,
+  owner: string,
 ): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array>; readonly sizeBytes: number } {
+  lmdb.assertOpen();
+  if (lmdb.copies.size >= MAX_COPIES)
+    throw new KvStoreError("busy", `TRYAGAIN ${MAX_COPIES} backups and snapshots are being read already`);
   const frozen = lmdb.freeze();
   try {
     const { at, frames } = framesOf(frozen, dir, isForMember);
     const { sizeBytes, reusableBytes } = lmdb.use;
-    return { at, chunks: releaseWhenDone(frames, frozen.release, lmdb.reported), sizeBytes: sizeBytes - reusableBytes };
+    const files = { dir, sizeBytes: () => dataFileBytes(dir) };
+    const chunks = watchStream({ owner, files }, reportingDamage(frames, lmdb), () => {
+      lmdb.copies.delete(chunks);
+      frozen.release();
+    });
+    lmdb.copies.add(chunks);
+    return { at, chunks, sizeBytes: sizeBytes - reusableBytes };
   } catch (error) {
     frozen.release();
     throw lmdb.reported(error);
@@ -110,35 +125,10 @@ function* allRows(frozen: FrozenView, table: TableIndex, dir: string): Generator
   if (count !== expected) throw corrupt(dir, `${count} rows can be read from a table that has ${expected}`);
 }
 
-/** Lets other work run between frames. Calls `release` once, even if the reader stops before the first frame. */
-function releaseWhenDone(
-  frames: Iterator<Buffer>,
-  release: () => void,
-  reported: LmdbFile["reported"],
-): AsyncIterable<Uint8Array> {
-  let isReleased = false;
-  const end = (): void => {
-    if (isReleased) return;
-    isReleased = true;
-    // An open cursor would keep the read transaction, and LMDB would then reuse no page.
-    frames.return?.();
-    release();
-  };
-  const next = async (): Promise<IteratorResult<Uint8Array>> => {
-    await new Promise((resolve) => setImmediate(resolve));
-    if (isReleased) return { done: true, value: undefined };
-    try {
-      const result = frames.next();
-      if (result.done) end();
-      return result;
-    } catch (error) {
-      end();
-      throw reported(error);
-    }
-  };
-  const finish = async (): Promise<IteratorResult<Uint8Array>> => {
-    end();
-    return { done: true, value: undefined };
-  };
-  return { [Symbol.asyncIterator]: () => ({ next, return: finish }) };
+function* reportingDamage(frames: Iterable<Buffer>, lmdb: Pick<LmdbFile, "reported">): Generator<Buffer> {
+  try {
+    yield* frames;
+  } catch (error) {
+    throw lmdb.reported(error);
+  }
 }

@@ -366,22 +366,31 @@ export class LmdbStore implements Store {
     this.#fileListeners.push(listener);
   }
 
-  snapshot(): ReturnType<StateMachine["snapshot"]> {
-    return this.#takeSnapshot(true);
+  backpressure(): Promise<void> | undefined {
+    return this.#writeBehind.backpressure();
   }
 
-  backup(): ReturnType<StateMachine["snapshot"]> {
-    return this.#takeSnapshot(false);
+  sizeBytes(): number {
+    const { sizeBytes, reusableBytes, pendingBytes } = this.use;
+    return sizeBytes - reusableBytes + pendingBytes;
   }
 
-  async #takeSnapshot(isForMember: boolean): ReturnType<StateMachine["snapshot"]> {
+  snapshot(owner = "a snapshot"): ReturnType<StateMachine["snapshot"]> {
+    return this.#takeSnapshot(true, owner);
+  }
+
+  backup(owner = "a backup"): ReturnType<StateMachine["snapshot"]> {
+    return this.#takeSnapshot(false, owner);
+  }
+
+  async #takeSnapshot(isForMember: boolean, owner: string): ReturnType<StateMachine["snapshot"]> {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
     // Flush again while LMDB holds a partial entry: a large one may have been spilled during the wait.
     do await this.#writeBehind.drain();
     while (!this.#isRestoring && readProgress(this.#lmdb.meta));
     if (this.#isRestoring) throw new KvStoreError("failed", "The data is being copied from the primary; try again.");
-    return snapshotOf(this.#lmdb, this.dir, isForMember);
+    return snapshotOf(this.#lmdb, this.dir, isForMember, owner);
   }
 
   async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -102,7 +102,7 @@ export interface Store extends StateMachine {
   /** The new content that a client has sent so far to replace the store's (staged-restore.ts). */
   readonly staged: PendingRestore | undefined;
   /** Like `snapshot`, but with the data alone. Rejects with `busy` during an import. */
-  backup(): ReturnType<StateMachine["snapshot"]>;
+  backup(owner?: string): ReturnType<StateMachine["snapshot"]>;
   /**
    * Replaces the data file by one without free pages, while reads and writes go on (compaction.ts). Rejects with
    * `disk-full` before it begins if the copy can't fit, with `busy`, or with whatever has ended it. No data is lost then.

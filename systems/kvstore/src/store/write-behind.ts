@@ -53,6 +53,8 @@ const URGENT_FILL = 0.5;
 /** `fill` is 1 when this much has accumulated while another generation is being written. */
 const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
+/** From here on, a member that catches up waits for the writing thread without blocking its own. */
+const PAUSE_BYTES = 48 * 1024 * 1024;
 /** How long to wait before writing to a full disk again. */
 const RETRY_MS = 250;
 /** The pause between two batches of deletes ("sweeps") in the table set that a restore has replaced. */
@@ -142,6 +144,10 @@ export class WriteBehind {
 
   get pendingBytes(): number {
     return this.#topSize.sizeBytes + sumOf(this.#sealed).sizeBytes;
+  }
+
+  backpressure(): Promise<void> | undefined {
+    return this.#writer.isBusy && this.#backlog.sizeBytes >= PAUSE_BYTES ? this.#nextWriteDone() : undefined;
   }
 
   /** Call this after each applied entry. Throws the disk's error, unless the disk is only full and memory has room. */

@@ -54,6 +54,7 @@ export function soloLog(machine: StateMachine): SoloLog {
     },
     refusal,
     canRead: () => refusal() === undefined,
+    isReplaying: () => false,
     readBarrier: async () => {
       const error = refusal();
       if (error) throw error;

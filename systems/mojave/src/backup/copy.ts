@@ -31,9 +31,13 @@ const namesIn = async (dir: string): Promise<readonly string[]> =>
 /** Writes a backup. The sequencer continues to make blocks meanwhile. */
 export async function* writeBackup({ state, node }: Pick<Sequencer, "state" | "node">): AsyncGenerator<Bytes> {
   const height = Number(node.chain.head.number);
-  const { at, chunks } = await state.snapshot();
-  yield encodeHead(at, height);
-  yield* chunks;
+  const { at, chunks } = await state.snapshot("a backup");
+  try {
+    yield encodeHead(at, height);
+    yield* chunks;
+  } finally {
+    await chunks.return?.();
+  }
 }
 
 export interface RestoreOptions {

@@ -4,6 +4,7 @@
  * block, since hashes lead from it to everything else.
  */
 import { setTimeout as wait } from "node:timers/promises";
+import { whileReading } from "@coracle/base/readers";
 import { type Bytes, type ChainCopy, encodeRlp, openCopy } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { recordNames } from "../records/names.ts";
@@ -37,14 +38,17 @@ export class CopySender {
         "refused",
         "No copy of the chain is available here now. Ask another node, or try again later.",
       );
-    this.#count++;
     const copy = openCopy(dir);
+    this.#count++;
     const deadline = new CopyDeadline();
     try {
       const { number, hash } = copy.newest;
       const seal = records.get(recordNames.seal(number));
       if (!seal) throw new MojaveError("refused", "The newest block has no seal yet. Ask again.");
-      await send(encodeCopyHead({ number, hash, seal }), deadline.counted(throttled(copy)), deadline.signal);
+      const head = encodeCopyHead({ number, hash, seal });
+      await whileReading({ owner: "a copy for a new node", files: copy.files }, throttled(copy), (chunks, signal) =>
+        send(head, deadline.counted(chunks), AbortSignal.any([deadline.signal, signal])),
+      );
     } finally {
       deadline.stop();
       this.#count--;
@@ -65,15 +69,14 @@ export function sealsFrom({ records }: Pick<FeedSource, "records">, from: bigint
 }
 
 async function* throttled(copy: ChainCopy): AsyncGenerator<Bytes> {
-  const items = copy.items();
-  for (let workedMs = 0; ; ) {
-    const begin = performance.now();
-    const { value, done } = items.next();
-    workedMs += performance.now() - begin;
-    if (done) return;
-    yield value;
-    if (workedMs < WORK_SLICE_MS) continue;
-    await wait(workedMs / MAX_TIME_SHARE - workedMs);
-    workedMs = 0;
+  let [workedMs, resumedAt] = [0, performance.now()];
+  for (const item of copy.items()) {
+    workedMs += performance.now() - resumedAt;
+    yield item;
+    if (workedMs >= WORK_SLICE_MS) {
+      await wait(workedMs / MAX_TIME_SHARE - workedMs);
+      workedMs = 0;
+    }
+    resumedAt = performance.now();
   }
 }

@@ -1,6 +1,7 @@
 /** Stores the sequencers' key-value records (`records.ts`) in LMDB. */
 
 import type { Pace } from "@coracle/base/integrity";
+import { watchOtherProcesses } from "@coracle/base/lmdb";
 import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum } from "@coracle/evm";
 import { open } from "lmdb";
 import { MojaveError } from "../errors.ts";
@@ -57,6 +58,7 @@ class LmdbRecords implements StoredRecords {
   readonly #file: RecordsFile;
   readonly #writeBehind: WriteBehind;
   readonly #queue: WriteQueue;
+  readonly #stopWatching: (() => void) | undefined;
   /** Names without a record. Proving that costs two more searches, and some are asked for with every transaction. */
   readonly #absent: Set<string> | undefined;
 
@@ -65,6 +67,7 @@ class LmdbRecords implements StoredRecords {
     this.#file = file;
     this.#writeBehind = writeBehind;
     this.#queue = queue;
+    this.#stopWatching = isReadOnly ? undefined : watchOtherProcesses(db);
     this.#absent = isReadOnly ? undefined : new Set();
   }
 
@@ -118,13 +121,17 @@ class LmdbRecords implements StoredRecords {
     const file = this.#file;
     const stored = file.from(Buffer.from(BEGIN), false, transaction);
     const rows = this.#writeBehind.range(this.#db, stored, (key) => !FORMAT_KEY.equals(key));
-    return (function* (): Generator<NamedValue> {
+    const records = (function* (): Generator<NamedValue> {
       try {
+        yield ["", new Uint8Array()];
         for (const row of rows) yield file.recordOf(row);
       } finally {
         transaction.done();
       }
     })();
+    // Takes the empty record. A generator that is closed before it has begun would skip its `finally`.
+    records.next();
+    return records;
   }
 
   scrub(pace: Pace): Promise<void> {
@@ -137,6 +144,7 @@ class LmdbRecords implements StoredRecords {
 
   async close(): Promise<void> {
     await this.#queue.settled();
+    this.#stopWatching?.();
     await this.#db.close();
   }
 

@@ -36,14 +36,15 @@ export const whyHeld = ({ log, gate }: Pick<Sequencer, "log" | "gate">): string 
  * soon as this one is ready. There must then be one that can take over the lead.
  */
 export const readiness =
-  ({ log, id, state }: Pick<Sequencer, "log" | "id" | "state">): HealthCheck =>
+  ({ log, id }: Pick<Sequencer, "log" | "id">): HealthCheck =>
   () => {
-    const { role, primary, staleMs, abstention, inSync } = log.status();
+    const { role, primary, staleMs, abstention, inSync, commitIndex, applied } = log.status();
     if (role === "primary") return undefined;
     // Tell the operator why nobody leads.
     const why = abstention === undefined ? "" : `; does not lead: ${withAdvice(abstention)}`;
     if (primary === undefined) return `nobody leads${why}`;
-    if (state.backlog > MAX_BACKLOG) return `executes ${state.backlog} entries of the log that it has missed`;
+    const backlog = commitIndex - applied.index;
+    if (backlog > MAX_BACKLOG) return `executes ${backlog} entries of the log that it has missed`;
     if (staleMs <= READY_LAG_MS) return inSync.includes(id) ? undefined : `not in sync with ${primary} yet`;
     const since = Number.isFinite(staleMs) ? `last in step ${Math.round(staleMs / 1000)} s ago` : "not in step yet";
     return `behind ${primary}: ${since}${why}`;

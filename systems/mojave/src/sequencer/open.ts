@@ -141,16 +141,7 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
   };
   try {
     const node = new ChainNode(chain);
-    let openedLog: MemberLog | undefined;
-    const isLeading = () => openedLog?.status().role === "primary";
-    const state = new SequencerState({
-      chainDir,
-      node,
-      records,
-      isLeading,
-      queue,
-      resume: () => openedLog?.resumeApply(),
-    });
+    const state = new SequencerState({ chainDir, node, records, queue });
     const blocks = BigInt(options.retainedBlocks ?? 0);
     retention = new Retention({ blocks, chain, records, checkpoints: state.checkpoints, logger });
     const log = await guard.openLog({
@@ -164,7 +155,6 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
       metrics: options.metrics,
       timing: { bootstrapWaitMs: Infinity, ...options.timing },
     });
-    openedLog = log;
     const mayBeEmptied = () => options.mayBeOnBitcoin === true && chain.head.number === 0n;
     const gate = new BitcoinGate(records, options.bitcoin !== undefined, { mayBeEmptied });
     openOnceFollowing(gate, log, chain);

@@ -9,6 +9,7 @@
 
 import { join } from "node:path";
 import { createPace, type Pace, type PartDigest } from "@coracle/base/integrity";
+import { watchStream } from "@coracle/base/readers";
 import {
   type Address,
   areEqual,
@@ -53,21 +54,12 @@ export interface StateOptions {
   readonly chainDir: string;
   readonly node: ChainNode;
   readonly records: StoredRecords;
-  /** Asks the log for the entries that `apply` has left for later. */
-  readonly resume?: () => void;
-  /** Whether this sequencer leads. A leader applies all entries at once, because its proposals need answers. */
-  readonly isLeading?: () => boolean;
-  /** How long a standby may apply entries before it yields to the event loop. Default: 50 ms. */
-  readonly turnMs?: number;
   /** The disk write queue of the chain and the records. A standby pauses while it is long. */
-  readonly queue?: Pick<WriteQueue, "length">;
+  readonly queue?: Pick<WriteQueue, "length" | "settled">;
 }
 
-const TURN_MS = 50;
 const MAX_QUEUED_WRITES = 32;
 const ACCEPTED: Outcome = {};
-/** How many bytes of a snapshot to read before yielding to the event loop. */
-const TURN_BYTES = 1 << 20;
 
 export class SequencerState implements StateMachine {
   readonly checkpoints: Checkpoints;
@@ -77,12 +69,6 @@ export class SequencerState implements StateMachine {
   #recorded: Position;
   /** The block that this leader has built, executed and proposed. */
   #candidate: Candidate | undefined;
-  /**
-   * How many committed entries are left for later turns. A sequencer that was away for long has many to apply, but must
-   * answer the others meanwhile.
-   */
-  #backlog = 0;
-  #isResuming = false;
 
   constructor(options: StateOptions) {
     requireVersion([[recordNames.minVersion, options.records.get(recordNames.minVersion)]]);
@@ -109,38 +95,20 @@ export class SequencerState implements StateMachine {
     this.#candidate = candidate;
   }
 
-  /** The number of entries that are committed but not yet applied. */
-  get backlog(): number {
-    return this.#backlog;
-  }
-
-  /**
-   * Applies entries and returns their outcomes. A standby stops after `turnMs`. The log passes the remaining entries
-   * again with the next ones, or after `resume`.
-   */
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    const { turnMs = TURN_MS, isLeading = () => true, queue } = this.#options;
-    const end = performance.now() + turnMs;
-    const outcomes: Outcome[] = [];
-    for (const { epoch, index, command } of entries) {
+    const outcomes = entries.map(({ epoch, index, command }) => {
       const at = { epoch, index };
-      outcomes.push(command.length === 0 ? ACCEPTED : this.#applyCommand(decodeCommand(command), at));
+      const outcome = command.length === 0 ? ACCEPTED : this.#applyCommand(decodeCommand(command), at);
       this.#applied = at;
-      if ((performance.now() >= end || (queue?.length ?? 0) > MAX_QUEUED_WRITES) && !isLeading()) break;
-    }
-    this.#backlog = entries.length - outcomes.length;
-    if (this.#backlog > 0) void this.#resumeLater();
+      return outcome;
+    });
     for (const listener of this.#listeners) listener();
     return outcomes;
   }
 
-  async #resumeLater(): Promise<void> {
-    if (this.#isResuming) return;
-    this.#isResuming = true;
-    await this.#options.node.chain.settled();
-    await new Promise((resolve) => setImmediate(resolve));
-    this.#isResuming = false;
-    if (this.#backlog > 0) this.#options.resume?.();
+  backpressure(): Promise<void> | undefined {
+    const { queue } = this.#options;
+    return queue && queue.length > MAX_QUEUED_WRITES ? queue.settled() : undefined;
   }
 
   #applyCommand(command: Command, at: Position): Outcome {
@@ -252,7 +220,7 @@ export class SequencerState implements StateMachine {
     return this.#isConsistent ? digestPart(records, node.chain.headHash, cursor) : undefined;
   }
 
-  async snapshot() {
+  async snapshot(owner = "a snapshot") {
     const { records, chainDir, node } = this.#options;
     // The copy reads the chain's files, which must have every block that was applied.
     while (node.chain.settled()) await node.chain.flush();
@@ -260,22 +228,30 @@ export class SequencerState implements StateMachine {
       throw new MojaveError("refused", "This sequencer is still reading its own log again. Ask in a moment.");
     if (this.#isConsistent) this.requireSealedBlocks();
     const at = this.#applied;
-    const checkpoints = this.checkpoints.copy();
-    const copy = openCopy(chainDir);
-    const entries = withCheckpoints(records.copy(), checkpoints.pieces);
-    const hasFloor = records.get(recordNames.minVersion) !== undefined;
-    const parts = encodeSnapshot({
-      hasFloor,
-      waiting: this.#pooledTransactions,
-      records: entries,
-      chain: copy.items(),
-    });
-    return { at, chunks: yieldingToEventLoop(parts, () => copy.close().finally(checkpoints.close)) };
+    const opened: (() => unknown)[] = [];
+    const release = () => Promise.all(opened.map(async (close) => close()));
+    try {
+      const checkpoints = this.checkpoints.copy();
+      opened.push(checkpoints.close);
+      const copy = openCopy(chainDir);
+      opened.push(copy.close);
+      const stored = records.copy();
+      opened.push(() => stored[Symbol.iterator]().return?.());
+      const parts = encodeSnapshot({
+        hasFloor: records.get(recordNames.minVersion) !== undefined,
+        waiting: this.#pooledTransactions,
+        records: withCheckpoints(stored, checkpoints.pieces),
+        chain: copy.items(),
+      });
+      return { at, chunks: watchStream({ owner, files: copy.files }, parts, release) };
+    } catch (error) {
+      await release();
+      throw error;
+    }
   }
 
   async restore(at: Position, chunks: AsyncIterable<Bytes>): Promise<void> {
     const { records, node } = this.#options;
-    this.#backlog = 0;
     // Remove the records first. Without them, a sequencer counts as empty, whatever else is on its disk.
     records.replace([]);
     await records.flush();
@@ -339,19 +315,4 @@ function* withCheckpoints(entries: Iterable<NamedValue>, pieces: Iterable<NamedV
   // An older version stores the pieces that it receives as if they were records.
   for (const entry of entries) if (!isCheckpoint(entry)) yield entry;
   yield* pieces;
-}
-
-async function* yieldingToEventLoop(parts: Iterable<Bytes>, close: () => Promise<void>): AsyncGenerator<Bytes> {
-  let size = 0;
-  try {
-    for (const part of parts) {
-      yield part;
-      size += part.length;
-      if (size < TURN_BYTES) continue;
-      size = 0;
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-  } finally {
-    await close();
-  }
 }

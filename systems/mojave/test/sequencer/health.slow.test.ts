@@ -4,15 +4,18 @@ import { statusOf } from "../../src/operator/status.ts";
 import { readiness } from "../../src/sequencer/health.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 
-const judge = (status: object, backlog = 0) => {
-  const log = { status: () => ({ role: "replica", primary: "a", staleMs: 0, ...status }) };
-  return readiness({ id: "b", log, state: { backlog } } as never)();
+const judge = (status: object) => {
+  const log = {
+    status: () => ({ role: "replica", primary: "a", staleMs: 0, commitIndex: 1, applied: { index: 1 }, ...status }),
+  };
+  return readiness({ id: "b", log } as never)();
 };
 
 it("a standby sequencer is ready once it could take over", () => {
   expect(judge({ inSync: ["a"] })).toBe("not in sync with a yet");
   expect(judge({ inSync: ["a", "b"] })).toBeUndefined();
   expect(judge({ inSync: ["a", "b"], staleMs: 11_000 })).toBe("behind a: last in step 11 s ago");
+  expect(judge({ inSync: ["a", "b"], commitIndex: 501 })).toBe("executes 500 entries of the log that it has missed");
   expect(judge({ inSync: ["a"], role: "primary" })).toBeUndefined();
 });
 

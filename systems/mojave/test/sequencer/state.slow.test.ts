@@ -1,8 +1,10 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { readerStats } from "@coracle/base/readers";
 import { ChainNode, decodeTransaction, encodeBlock, hashHeader, openChain, signTransaction, toHex } from "@coracle/evm";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { writeBackup } from "../../src/backup/copy.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { encodeMint, mintsDue, origins } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
@@ -86,24 +88,31 @@ it("a sequencer reaches the same state from its own blocks as from replicated on
   expect(leader.chain.state.account(payee.address)?.balance).toBe(2n);
 });
 
-it("a follower applies a backlog in slices that yield the event loop, and a leader all at once", async () => {
+it("a sequencer makes the log wait while many writes are queued for its disk", async () => {
+  const written = Promise.resolve();
+  const queue = { length: 32, settled: () => written };
+  const { state } = await store("other", { queue });
+  expect(state.backpressure()).toBeUndefined();
+  queue.length++;
+  expect(state.backpressure()).toBe(written);
+});
+
+it.each([0, 1, 2, 3, 5])("a backup that ends after %i chunks lets the files reuse their pages", async (count) => {
   const leader = await store("leader");
-  const entries = await write(leader);
-  let isLeading = false;
-  const resume = () => other.state.apply(entries.slice(other.state.applied().index));
-  const other = await store("other", { turnMs: 0, isLeading: () => isLeading, resume });
-  expect(other.state.apply(entries.slice(0, 8))).toHaveLength(1);
-  expect(other.state.backlog).toBe(7);
-  await new Promise((resolve) => setImmediate(resolve));
-  const { index } = other.state.applied();
-  expect(index).toBeLessThan(8);
-  // The log applies entries in this way when more are committed.
-  other.state.apply(entries.slice(index));
-  await expect.poll(() => other.state.backlog).toBe(0);
-  expect(facts(other)).toEqual(facts(leader));
-  isLeading = true;
-  const more = [11, 12].map((at) => entry(at, { kind: "records", changes: [["pause", undefined]] }));
-  expect(other.state.apply(more)).toHaveLength(2);
+  await write(leader);
+  const rewrite = async (times) => {
+    for (let i = 0; i < times; i++) {
+      leader.records.write([["large", Buffer.alloc(200_000, i)]]);
+      await leader.records.flush();
+    }
+    return statSync(join(leader.dir, "records", "data.mdb")).size;
+  };
+  const before = await rewrite(8);
+  const backup = writeBackup(leader);
+  for (let i = 0; i < count; i++) await backup.next();
+  await backup.return(undefined);
+  expect(await rewrite(16)).toBeLessThan(1.6 * before);
+  expect(readerStats().open).toBe(0);
 });
 
 it("after a crash, a sequencer replays the log from the last flush, whatever was stored since", async () => {

@@ -1,7 +1,7 @@
 /** Commands about the server, for clients that connect and for operators. */
 
 import type { LogStatus } from "@coracle/lease-log";
-import { messageOf } from "../../errors.ts";
+import { messageOf, systemCode } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
 import { usedBytesOf } from "../../store/pages.ts";
 import { checkIntact } from "../access.ts";
@@ -43,8 +43,12 @@ export async function sendSnapshot(session: Session, kind: "backup" | "snapshot"
   const { store } = session.server.backend;
   const damaged = checkIntact(session.server.backend);
   if (damaged) return damaged;
-  const copy = await store[kind]().catch((error: unknown) => (store.isRestoring ? undefined : Promise.reject(error)));
-  if (!copy) return LOADING;
+  const copy = await store[kind](`a backup for ${session.address}`).catch((error: unknown) => {
+    if (store.isRestoring) return LOADING;
+    if (systemCode(error) === "busy") return new ReplyError(messageOf(error));
+    throw error;
+  });
+  if (copy instanceof ReplyError) return copy;
   const { at: position, chunks } = copy;
   // Of several in a transaction, only the last is streamed. The others must release their pages of the data file.
   void session.replyStream?.()[Symbol.asyncIterator]().return?.();
