@@ -3,6 +3,7 @@ import { type ChildProcess, type ForkOptions, fork, type SpawnOptions, spawn } f
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { defer } from "./cleanup.ts";
 
 const TICKS_PER_SECOND = 100;
@@ -71,6 +72,27 @@ export function processTree(root: number): number[] {
 export function cpuSeconds(pids: readonly number[]): number {
   const ticks = pids.map(statOf).map((fields) => (fields[11] ?? 0) + (fields[12] ?? 0));
   return ticks.reduce((sum, each) => sum + each, 0) / TICKS_PER_SECOND;
+}
+
+/** Like `cpuSeconds`, for a process and all its descendants, also those that have ended and were waited for. */
+export function treeCpuSeconds(root: number): number {
+  const ticks = processTree(root).flatMap((pid) => statOf(pid).slice(11, 15));
+  return ticks.reduce((sum, each) => sum + each, 0) / TICKS_PER_SECOND;
+}
+
+/** Kills a process that this one has started, with all its descendants, and waits until they have ended. */
+export async function killTree(root: number): Promise<void> {
+  // Stopped, it starts no further process while they are listed.
+  process.kill(root, "SIGSTOP");
+  const pids = processTree(root);
+  for (const pid of pids)
+    try {
+      process.kill(pid, "SIGKILL");
+    } catch {
+      // It has ended with its parent.
+    }
+  // A process that has ended has no memory any more, also while nobody has waited for it.
+  while (pids.some((pid) => statOf(pid)[20])) await sleep(20);
 }
 
 export const threadCpuMicros = (pid: number, thread: number | string): number =>

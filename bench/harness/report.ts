@@ -31,8 +31,11 @@ export const percent = (ratio: number): string => `${Math.round(100 * ratio)} %`
 export const times = (ratio: number): string => `${ratio.toFixed(ratio < 10 ? 1 : 0)} ×`;
 export const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 
-/** Prints and saves the paragraphs that `run` returns, below the command, commit and machine. Then ends the process. */
-export async function benchmark(run: () => Promise<readonly string[]>): Promise<never> {
+/**
+ * Prints and saves the paragraphs that `run` returns, below the command, commit and machine. Then ends the process. A
+ * benchmark with several pages adds a `suffix` to their names.
+ */
+export async function benchmark(run: () => Promise<readonly string[]>, suffix = ""): Promise<never> {
   const name = basename(process.argv[1] ?? "", ".js");
   const args = process.argv.slice(2).map((word) => (/^\S+$/.test(word) ? word : `'${word}'`));
   const loadBefore = loadavg()[0]?.toFixed(1);
@@ -41,7 +44,7 @@ export async function benchmark(run: () => Promise<readonly string[]>): Promise<
   const stolen = stolenShare();
   const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], { encoding: "utf8" }).trim();
   const machine = `${cpus().length} × ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GB`;
-  const page = `# ${name}: the last run
+  const page = `# ${name}${suffix}: the last run
 
 - Command: \`npm run bench -- ${[name, ...args].join(" ")}\`
 - Date: ${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC, commit ${commit}
@@ -52,6 +55,6 @@ ${paragraphs.join("\n\n")}
 `;
   process.stdout.write(page);
   mkdirSync(OUT, { recursive: true });
-  writeFileSync(`${OUT}${name}.md`, page);
+  writeFileSync(`${OUT}${name}${suffix}.md`, page);
   process.exit();
 }

@@ -1,0 +1,86 @@
+/**
+ * Lets a system live fast, while an operator works on it and is often interrupted. Fails if a resource grows without
+ * need, a member is killed by its probe or its memory limit, an operation fails, or the data is wrong.
+ *
+ *     npm run bench -- lifetime --system NAME [--duration SECONDS] [--blocks N] [--rounds N] [--seed N] [--checkout DIR]
+ *     npm run bench -- lifetime --system NAME --size N       times the operations at a tenth of that size, and at it
+ *     npm run bench -- lifetime --system NAME --judge FILE   judges the journal of an earlier run
+ *
+ * It knows the system only by its manifests, commands and ports, and by /proc, so `--checkout` may name any release that
+ * is built. After Ctrl-C, it judges what it has.
+ */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { root } from "@coracle/testing";
+import { withCleanup } from "./harness/cleanup.ts";
+import { parseOptions } from "./harness/options.ts";
+import { benchmark, OUT } from "./harness/report.ts";
+import { draw } from "./lifetime/drawing.ts";
+import { describeRun, faultsOf } from "./lifetime/findings.ts";
+import { type Entry, Journal, readJournal } from "./lifetime/journal.ts";
+import { runLifetime } from "./lifetime/run.ts";
+import { compareSizes } from "./lifetime/sizes.ts";
+import type { System } from "./lifetime/system.ts";
+import { blockchain } from "./lifetime/systems/blockchain.ts";
+import { kvstore } from "./lifetime/systems/kvstore.ts";
+import { mezo } from "./lifetime/systems/mezo.ts";
+import { mojave } from "./lifetime/systems/mojave.ts";
+import { whitewater } from "./lifetime/systems/whitewater.ts";
+
+const SYSTEMS = [kvstore, whitewater, blockchain, mezo, mojave];
+const STORE_RUN = { seconds: 3600, blocks: Infinity, rounds: 6 };
+const CHAIN_RUN = { seconds: Infinity, blocks: 100_000, rounds: 3 };
+
+const options = parseOptions({
+  system: "",
+  duration: 0,
+  blocks: 0,
+  rounds: 0,
+  seed: 1,
+  checkout: "",
+  size: 0,
+  judge: "",
+});
+const chosen = SYSTEMS.find(({ name }) => name === options.system);
+if (!chosen) {
+  console.error(`Name one of these with --system: ${SYSTEMS.map(({ name }) => name).join(", ")}.`);
+  process.exit(2);
+}
+const checkout = resolve(options.checkout || root);
+const suffix = [
+  "",
+  chosen.name,
+  ...(options.size ? ["sizes"] : []),
+  ...(options.checkout ? [basename(checkout)] : []),
+].join("-");
+
+const interrupted = new AbortController();
+const { signal } = interrupted;
+for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interrupted.abort());
+
+async function live(system: System): Promise<readonly Entry[]> {
+  const usual = system.liveMegabytes ? STORE_RUN : CHAIN_RUN;
+  const journal = new Journal(`${OUT}lifetime${suffix}.jsonl`);
+  const length = {
+    seconds: options.duration || usual.seconds,
+    blocks: options.blocks || usual.blocks,
+    rounds: options.rounds || usual.rounds,
+  };
+  await withCleanup(() => runLifetime(system, { ...length, checkout, seed: options.seed, signal }, journal));
+  return journal.entries;
+}
+
+async function judgeLifetime(system: System) {
+  mkdirSync(OUT, { recursive: true });
+  const entries = options.judge ? readJournal(options.judge) : await live(system);
+  const drawing = `lifetime${suffix}.svg`;
+  writeFileSync(`${OUT}${drawing}`, draw(entries));
+  return { faults: faultsOf(system, entries), paragraphs: describeRun(system, entries, drawing) };
+}
+
+await benchmark(async () => {
+  const outcome = options.size ? compareSizes(chosen, options.size, { checkout, signal }) : judgeLifetime(chosen);
+  const { faults, paragraphs } = await outcome;
+  if (faults.length > 0) process.exitCode = 1;
+  return paragraphs;
+}, suffix);

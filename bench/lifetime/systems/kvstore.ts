@@ -1,0 +1,71 @@
+/** Three members of kvstore, whose users also keep sessions that expire, and collections that are trimmed. */
+import { join } from "node:path";
+import { Client } from "../../../systems/kvstore/dist/index.js";
+import { defer } from "../../harness/cleanup.ts";
+import { serviceAddress } from "../cluster.ts";
+import { readKustomization } from "../manifests.ts";
+import { LEASE_LOG_LAW } from "../resources.ts";
+import type { System } from "../system.ts";
+import { archiveLaws, type Pair, STORE_AGENT, STORE_STEP_MS, type StoreClient, storeWorkload } from "./store.ts";
+
+const LIVE_MEGABYTES = 24;
+const SESSIONS_PER_STEP = 100;
+const SESSION_MS = 30_000;
+const COLLECTION_SIZE = 500;
+const STEPS_PER_CONNECTION = 25;
+
+type Commands = readonly (readonly (string | Buffer)[])[];
+
+const set = (pairs: readonly Pair[]) => ["MSET", ...pairs.flat()];
+
+const churnOf = (step: number): Commands => [
+  ...Array.from({ length: SESSIONS_PER_STEP }, (_, at) => ["SET", `s:${step}:${at}`, "1", "PX", `${SESSION_MS + at}`]),
+  ["XADD", "events", "MAXLEN", `${COLLECTION_SIZE}`, "*", "step", `${step}`],
+  ["LPUSH", "recent", `${step}`],
+  ["LTRIM", "recent", "0", `${COLLECTION_SIZE - 1}`],
+  ["ZADD", "ranking", `${step}`, `member:${step}`],
+  ["ZREMRANGEBYRANK", "ranking", "0", `${-COLLECTION_SIZE - 1}`],
+  ["HSET", "profile", `field:${step % COLLECTION_SIZE}`, `${step}`],
+];
+
+function clientAt(host: string): StoreClient {
+  let connection: Client | undefined;
+  const close = async (): Promise<void> => {
+    await connection?.[Symbol.asyncDispose]();
+    connection = undefined;
+  };
+  defer(close);
+  const call = async (commands: Commands) => {
+    connection ??= await Client.open({ host, port: 5555, timeoutMs: 60_000 });
+    return connection.callAll(commands).catch((error) => close().then(() => Promise.reject(error)));
+  };
+  return {
+    put: async (pairs) => void (await call([set(pairs)])),
+    get: async (keys) => (await call([["MGET", ...keys]]))[0] as unknown[],
+    async churn(pairs, step) {
+      if (step % STEPS_PER_CONNECTION === 0) await close();
+      await call([set(pairs), ...churnOf(step)]);
+    },
+  };
+}
+
+export const kvstore: System = {
+  name: "kvstore",
+  namespace: "kvstore",
+  liveMegabytes: LIVE_MEGABYTES,
+  manifests: ({ checkout }) => readKustomization(join(checkout, "systems/kvstore/k8s")),
+  agentSettings: STORE_AGENT,
+  connect: async (cluster) => storeWorkload(clientAt(await serviceAddress(cluster, "kvstore-master"))),
+  stepMs: STORE_STEP_MS,
+  victim: "kvstore-2",
+  scaled: "kvstore",
+  leader: "kvstore-0",
+  lease: { name: "kvstore-leader", statefulSet: "kvstore" },
+  canCompact: true,
+  laws: {
+    // Pages are half full at worst, a restore holds the data twice, and the last one's may not be freed yet.
+    files: { follows: "live data", noise: LIVE_MEGABYTES * 1e6, max: 6 * LIVE_MEGABYTES * 1e6 },
+    log: LEASE_LOG_LAW,
+    ...archiveLaws(LIVE_MEGABYTES * 1e6),
+  },
+};
