@@ -22,18 +22,22 @@ import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
 import { serversOf } from "../sequencer/servers.ts";
-import type { SequencerSettings } from "../sequencer/settings.ts";
+import { MIN_REAL_TIME_BLOCK_MS, type SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
 import { watchLog } from "../sequencer/watch-log.ts";
 import { GRACE_MS, serverContext } from "../server-context.ts";
 import { registerSettlementMetrics } from "../settlement/metrics.ts";
 import { notifyStarted } from "./background.ts";
 
+const TOO_FAST = `Only a rollup with test coins may have a --block_time below ${MIN_REAL_TIME_BLOCK_MS}: its time would run ahead of the clock for good.`;
+
 /** Resolves once the sequencer serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runSequencer(settings: SequencerSettings, notes: readonly string[]): Promise<void> {
   const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
+  if (settings.block_time < MIN_REAL_TIME_BLOCK_MS && network.testCoins === 0n)
+    throw new MojaveError("config", TOO_FAST);
   const hasLog = existsSync(logDirIn(settings.datadir));
   // A repair sets the log and the chain aside.
   const hasBegun =
@@ -62,7 +66,9 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
   const leadership = followLeadership({ sequencer, tasks, watchdog, configuredKey: key, testCoins, logger });
   const failures = () => leadership.failures;
   const blockTimer = new BlockTimer(sequencer.node.chain);
-  const sources = { sequencer, failures, sinceBlockMs: () => blockTimer.sinceMs, blockMs: settings.block_time };
+  // However fast the blocks are, a short wait for the disk does not make one late.
+  const blockMs = Math.max(settings.block_time, MIN_REAL_TIME_BLOCK_MS);
+  const sources = { sequencer, failures, sinceBlockMs: () => blockTimer.sinceMs, blockMs };
   const status = () => statusOf(sources);
   metrics.observe({ ...sequencer, blockTimer });
   registerReports(health, sequencer, status, settings.datadir);

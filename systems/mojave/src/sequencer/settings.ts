@@ -17,8 +17,9 @@ import { ADDRESS, ignored, PORT } from "../options/table.ts";
 import { SETTLEMENT_OPTIONS } from "../settlement/settings.ts";
 
 const HOUR_MS = 3_600_000;
-/** Ethereum's timestamps are whole seconds and must increase, so blocks are at least a second apart. */
-const MIN_BLOCK_MS = 1000;
+/** Ethereum's timestamps are whole seconds and must increase. With faster blocks, the chain's time runs ahead for good. */
+export const MIN_REAL_TIME_BLOCK_MS = 1000;
+const MIN_BLOCK_MS = 10;
 /** The alert for a rollup that stands still allows 30 s. */
 const MAX_IDLE_BLOCK_MS = 25_000;
 const DEVP2P = "blocks travel from sequencers and nodes over the feed, not over Ethereum's network";
@@ -37,7 +38,7 @@ export const SEQUENCER_OPTIONS = {
   ...NETWORK,
   block_time: setting.integer({
     placeholder: "<ms>",
-    help: "milliseconds between blocks",
+    help: "milliseconds between blocks; below 1000 only with test coins, since the chain's time then runs ahead for good",
     default: 1000,
     min: MIN_BLOCK_MS,
     max: HOUR_MS,

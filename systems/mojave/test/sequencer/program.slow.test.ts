@@ -50,7 +50,11 @@ it("mojave-sequencer runs in the background with earlier versions' options, stop
 
 it("mojave-sequencer refuses unknown arguments", () => {
   expect(run("--block_tme", "1000")).toMatchObject({ status: 2, stderr: expect.stringContaining("--block_time") });
-  expect(run("--block_time", "10").status).toBe(2);
+  expect(run("--block_time", "1").status).toBe(2);
+  expect(run("--block_time", "10", "--network", "chain:5", "--no-daemon", ...at, ...ports)).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("Only a rollup with test coins"),
+  });
   expect(run("--network", "nowhere", "--no-daemon", ...at, ...ports).status).toBe(2);
   expect(run("begin").status).toBe(2);
   expect(run("--datadir", "memory")).toMatchObject({ status: 2, stderr: expect.stringContaining("a folder") });
