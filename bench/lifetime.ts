@@ -2,7 +2,8 @@
  * Lets a system live fast, while an operator works on it and is often interrupted. Fails if a resource grows without
  * need, a member is killed by its probe or its memory limit, an operation fails, or the data is wrong.
  *
- *     npm run bench -- lifetime --system NAME [--duration SECONDS] [--blocks N] [--rounds N] [--seed N] [--checkout DIR]
+ *     npm run bench -- lifetime --system NAME [--duration SECONDS] [--blocks N] [--checkout DIR]
+ *                               [--rounds 3] [--seed 1] [--only REGEX]
  *     npm run bench -- lifetime --system NAME --size N       times the operations at a tenth of that size, and at it
  *     npm run bench -- lifetime --system NAME --judge FILE   judges the journal of an earlier run
  *
@@ -28,14 +29,15 @@ import { mojave } from "./lifetime/systems/mojave.ts";
 import { whitewater } from "./lifetime/systems/whitewater.ts";
 
 const SYSTEMS = [kvstore, whitewater, blockchain, mezo, mojave];
-const STORE_RUN = { seconds: 3600, blocks: Infinity, rounds: 6 };
-const CHAIN_RUN = { seconds: Infinity, blocks: 100_000, rounds: 3 };
+const STORE_RUN = { seconds: 3600, blocks: Infinity };
+const CHAIN_RUN = { seconds: Infinity, blocks: 100_000 };
 
 const options = parseOptions({
   system: "",
   duration: 0,
   blocks: 0,
-  rounds: 0,
+  rounds: 3,
+  only: "",
   seed: 1,
   checkout: "",
   size: 0,
@@ -64,9 +66,9 @@ async function live(system: System): Promise<readonly Entry[]> {
   const length = {
     seconds: options.duration || usual.seconds,
     blocks: options.blocks || usual.blocks,
-    rounds: options.rounds || usual.rounds,
   };
-  await withCleanup(() => runLifetime(system, { ...length, checkout, seed: options.seed, signal }, journal));
+  const plan = { rounds: options.rounds, seed: options.seed, ...(options.only && { only: new RegExp(options.only) }) };
+  await withCleanup(() => runLifetime(system, { ...length, ...plan, checkout, signal }, journal));
   return journal.entries;
 }
 

@@ -9,7 +9,9 @@ import { cpuSeconds, processTree, threadCpuMicros } from "../harness/processes.t
 import { type Cluster, waitFor } from "./cluster.ts";
 import { send } from "./http.ts";
 
-const PROBE_MS = 250;
+/** A stall may be measured too short by the pause between two probes. */
+const PROBE_MS = 200;
+const READY_PROBE_MS = 500;
 const VOLUMES = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 
 export interface Volume {
@@ -116,7 +118,7 @@ export class Members {
     const member = { name, id, pid, address, container, volumes, hasAnswered: false, isReady: false, stallSeconds: 0 };
     const isRestart = isOwn && volumes.length > 0 && volumes.every(({ dir }) => this.#usedDirs.has(dir));
     this.#running.set(id, member);
-    for (; isCurrent(); await pause(PROBE_MS)) {
+    for (; isCurrent(); await pause(member.isReady ? READY_PROBE_MS : PROBE_MS)) {
       await probe(member);
       if (member.isReady || !isCurrent() || !status()?.ready) continue;
       member.isReady = true;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pause } from "@coracle/base/async";
 import { resources } from "@coracle/kube";
 import type { Random } from "@coracle/sim";
-import { apply, type Command, settle, waitFor } from "./cluster.ts";
+import { apply, type Command, podAddress, settle, waitFor } from "./cluster.ts";
 import { send } from "./http.ts";
 import type { Installation } from "./installation.ts";
 import type { Member } from "./members.ts";
@@ -36,13 +36,21 @@ const finishStep = (command: Command, chance: Random | undefined, title: RegExp)
 
 const backupsDir = ({ cluster }: Installation): string => join(cluster.home, "lifetime-backups");
 
-export const backUp: Run = (installation, chance) => {
-  const dir = backupsDir(installation);
-  rmSync(dir, { recursive: true, force: true });
-  mkdirSync(dir);
-  const command = installation.cluster.coracle("backup", installation.system.name, "--out", dir);
-  return finish(command, chance, async () => (await filesIn(dir)).length > 0);
-};
+const backUpBy =
+  (start: (installation: Installation, dir: string) => Command | Promise<Command>): Run =>
+  async (installation, chance) => {
+    const dir = backupsDir(installation);
+    rmSync(dir, { recursive: true, force: true });
+    mkdirSync(dir);
+    return finish(await start(installation, dir), chance, async () => (await filesIn(dir)).length > 0);
+  };
+
+export const backUp = backUpBy(({ system, cluster }, dir) => cluster.coracle("backup", system.name, "--out", dir));
+
+/** Here the member itself sees its client go. The API server's tunnels may read a copy to its end. */
+const backUpDirectly = backUpBy(async ({ system, cluster }, dir) =>
+  cluster.run(...(system.ownBackup?.(await podAddress(cluster, system.leader ?? ""), dir) ?? [""])),
+);
 
 /** Restores what `backUp` has saved. The workload must have been paused since. */
 export const restoreLast: Run = async (installation, chance) => {
@@ -163,12 +171,15 @@ export const compact: Run = ({ system, cluster }, chance) =>
   finishStep(cluster.coracle("compact", system.name), chance, /^Compact/m);
 
 export const OPERATIONS: readonly Operation[] = [
+  { name: "back up directly", run: backUpDirectly, appliesTo: ({ system }) => system.ownBackup !== undefined },
   { name: "back up", run: backUp },
   { name: "replace a disk", run: replaceDisk },
   { name: "restore", run: restore },
   { name: "fail over", run: failOver, appliesTo: ({ system }) => system.leader !== undefined },
   { name: "scale", run: scale },
   { name: "verify", run: verify },
+  // Twice, or there would be too few restarts to see a trend in their times.
+  { name: "restart", run: restart },
   { name: "restart", run: restart },
   { name: "verify the archive", run: verifyArchive },
   { name: "compact", run: compact, appliesTo: ({ canCompact }) => canCompact },

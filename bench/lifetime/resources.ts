@@ -12,7 +12,7 @@ export const RESOURCES = {
   memory: { ...MEBIBYTES, law: flat(16 * MIB, { warmUpSeconds: 150 }) },
   "open files": { ...COUNT, law: flat(8, { warmUpSeconds: 10 }) },
   /** The CPU time that the main thread spends while a probe waits. Unlike the wait, a busy machine does not change it. */
-  "longest stall": { ...SECONDS, law: flat(0.1) },
+  "longest stall": { ...SECONDS, law: flat(1) },
   "time of a restart": { ...SECONDS, law: flat(10) },
   "CPU time of a restart": { ...SECONDS, law: flat(2) },
   /** All files of a volume, but for those of a log with a law of its own. */

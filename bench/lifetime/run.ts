@@ -22,6 +22,8 @@ export interface RunOptions {
   readonly blocks: number;
   /** How often each operation is done. */
   readonly rounds: number;
+  /** Chooses among the operations by their names. Default: all. */
+  readonly only?: RegExp;
   readonly seed: number;
   /** Ends the run early. */
   readonly signal: AbortSignal;
@@ -99,7 +101,9 @@ async function operate(
 ) {
   const { system, cluster, workload } = installation;
   const random = new Random(options.seed);
-  const operations = OPERATIONS.filter(({ appliesTo }) => appliesTo?.(installation) ?? true);
+  const operations = OPERATIONS.filter(
+    ({ name, appliesTo }) => (options.only?.test(name) ?? true) && (appliesTo?.(installation) ?? true),
+  );
   const plan = planRounds(operations, options.rounds, random);
   const startedAt = journal.seconds;
   void keepHeight(installation, journal);
@@ -130,6 +134,7 @@ async function operate(
     await perform(operation, isInterrupted ? random.fork() : undefined);
   }
   await reach(1);
-  if (system.liveMegabytes) await perform({ name: "restore from the archive", run: restoreFromArchive });
+  if (system.liveMegabytes && !options.only)
+    await perform({ name: "restore from the archive", run: restoreFromArchive });
   else await checkData(installation);
 }

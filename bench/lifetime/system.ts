@@ -41,6 +41,8 @@ export interface System {
   /** If the system has a leader: the pod that leads while the victim does not. */
   readonly leader?: string;
   readonly lease?: { readonly name: string; readonly statefulSet: string };
+  /** The program and arguments with which a member at this address is copied, without Kubernetes. */
+  ownBackup?(address: string, dir: string): [program: string, ...args: string[]];
   readonly canCompact?: boolean;
   /** Where they differ from the usual ones. */
   readonly laws: Partial<Record<Resource, Law>>;

@@ -8,18 +8,24 @@ import { LEASE_LOG_LAW } from "../resources.ts";
 import type { System } from "../system.ts";
 import { archiveLaws, type Pair, STORE_AGENT, STORE_STEP_MS, type StoreClient, storeWorkload } from "./store.ts";
 
-const LIVE_MEGABYTES = 24;
-const SESSIONS_PER_STEP = 100;
-const SESSION_MS = 30_000;
+const LIVE_BYTES = 24e6;
+const SESSIONS_PER_STEP = 150;
+const SESSION_MS = 90_000;
 const COLLECTION_SIZE = 500;
-const STEPS_PER_CONNECTION = 25;
+const STEPS_PER_CONNECTION = 10;
 
 type Commands = readonly (readonly (string | Buffer)[])[];
 
 const set = (pairs: readonly Pair[]) => ["MSET", ...pairs.flat()];
 
 const churnOf = (step: number): Commands => [
-  ...Array.from({ length: SESSIONS_PER_STEP }, (_, at) => ["SET", `s:${step}:${at}`, "1", "PX", `${SESSION_MS + at}`]),
+  ...Array.from({ length: SESSIONS_PER_STEP }, (_, at) => [
+    "SET",
+    `s:${step}:${at}`,
+    "1",
+    "PX",
+    `${SESSION_MS + 3 * at}`,
+  ]),
   ["XADD", "events", "MAXLEN", `${COLLECTION_SIZE}`, "*", "step", `${step}`],
   ["LPUSH", "recent", `${step}`],
   ["LTRIM", "recent", "0", `${COLLECTION_SIZE - 1}`],
@@ -52,7 +58,7 @@ function clientAt(host: string): StoreClient {
 export const kvstore: System = {
   name: "kvstore",
   namespace: "kvstore",
-  liveMegabytes: LIVE_MEGABYTES,
+  liveMegabytes: LIVE_BYTES / 1e6,
   manifests: ({ checkout }) => readKustomization(join(checkout, "systems/kvstore/k8s")),
   agentSettings: STORE_AGENT,
   connect: async (cluster) => storeWorkload(clientAt(await serviceAddress(cluster, "kvstore-master"))),
@@ -61,11 +67,12 @@ export const kvstore: System = {
   scaled: "kvstore",
   leader: "kvstore-0",
   lease: { name: "kvstore-leader", statefulSet: "kvstore" },
+  ownBackup: (address, dir) => ["systems/kvstore/bin/kvstore.js", "backup", dir, "--host", address],
   canCompact: true,
   laws: {
-    // Pages are half full at worst, a restore holds the data twice, and the last one's may not be freed yet.
-    files: { follows: "live data", noise: LIVE_MEGABYTES * 1e6, max: 6 * LIVE_MEGABYTES * 1e6 },
+    // Pages are two thirds full, and a restore holds the data twice.
+    files: { follows: "live data", noise: LIVE_BYTES / 2, allowance: 3 * LIVE_BYTES, max: 6 * LIVE_BYTES },
     log: LEASE_LOG_LAW,
-    ...archiveLaws(LIVE_MEGABYTES * 1e6),
+    ...archiveLaws(LIVE_BYTES),
   },
 };

@@ -14,7 +14,7 @@ export interface StoreClient {
 
 const VALUE_BYTES = 1000;
 const LOAD_KEYS = 2000;
-const STEP_KEYS = 20;
+const STEP_KEYS = 80;
 const READ_KEYS = 100;
 /** A larger store is checked by a sample of this size. */
 const MAX_CHECKED_KEYS = 50_000;
@@ -23,7 +23,7 @@ const STRIDE = 7919;
 /** Values are cut from this, so that they don't compress. */
 const NOISE = randomBytes(MIB + VALUE_BYTES);
 
-export const STORE_STEP_MS = 200;
+export const STORE_STEP_MS = 1000;
 export const WRITTEN_BYTES_PER_SECOND = (STEP_KEYS * VALUE_BYTES * 1000) / STORE_STEP_MS;
 
 const keyOf = (index: number): string => `key:${String(index).padStart(8, "0")}`;
@@ -76,7 +76,7 @@ export function storeWorkload(client: StoreClient): Workload {
 
 const isEqual = (found: unknown, expected: Buffer): boolean => found instanceof Uint8Array && expected.equals(found);
 
-const BASE_MINUTES = 3;
+const BASE_MINUTES = 5;
 const RETENTION_SECONDS = 60;
 /** The agent deletes the log in runs of up to 1,000 s, and looks for expired ones every five minutes. */
 const KEPT_SECONDS = RETENTION_SECONDS + 60 * BASE_MINUTES + 1000 + 300;

@@ -8,11 +8,11 @@ import { MIB } from "../resources.ts";
 import type { System } from "../system.ts";
 import { archiveLaws, type Pair, STORE_AGENT, STORE_STEP_MS, type StoreClient, storeWorkload } from "./store.ts";
 
-const LIVE_MEGABYTES = 8;
+const LIVE_BYTES = 8e6;
 const TRANSACTION_KEYS = 125;
 const LEASED_KEYS_PER_STEP = 5;
 const LEASE_SECONDS = 10;
-const STEPS_PER_LEASE = 5;
+const STEPS_PER_LEASE = 4;
 const WATCH_MS = 3000;
 
 const base64 = (content: string | Buffer): string => Buffer.from(content).toString("base64");
@@ -55,7 +55,7 @@ function clientAt(host: string): StoreClient {
 export const whitewater: System = {
   name: "whitewater",
   namespace: "default",
-  liveMegabytes: LIVE_MEGABYTES,
+  liveMegabytes: LIVE_BYTES / 1e6,
   manifests({ checkout }) {
     const manifests = readKustomization(join(checkout, "systems/whitewater/k8s/kubernetes-api"));
     adjust(manifests, "whitewater", { replicas: 3, env: { AUTO_COMPACTION_RETENTION: "20s" } });
@@ -67,11 +67,19 @@ export const whitewater: System = {
   victim: "whitewater-2",
   scaled: "whitewater",
   leader: "whitewater-0",
+  ownBackup: (address, dir) => [
+    "systems/whitewater/bin/whitewater.js",
+    "--endpoint",
+    `${address}:8090`,
+    "snapshot",
+    "save",
+    join(dir, "store"),
+  ],
   laws: {
     // Three snapshots, each with the revisions that are not compacted yet.
-    files: { follows: "live data", noise: LIVE_MEGABYTES * 1e6, max: 8 * LIVE_MEGABYTES * 1e6 },
+    files: { follows: "live data", noise: LIVE_BYTES, max: 8 * LIVE_BYTES },
     // 32 MiB before the last snapshot and as many since, in segments of 16.
     log: { follows: "nothing", noise: 16 * MIB, allowance: (32 + 32 + 16) * MIB },
-    ...archiveLaws(LIVE_MEGABYTES * 1e6),
+    ...archiveLaws(LIVE_BYTES),
   },
 };
