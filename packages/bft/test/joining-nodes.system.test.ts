@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +16,7 @@ it("the blocks after a snapshot survive its transfer, and are dropped once the n
     await rm(dir, { recursive: true });
   });
   const grow = async (count: number): Promise<void> => {
-    const stored = { block: { header: {}, payload: Buffer.alloc(2000) } } as unknown as StoredBlock;
+    const stored = { block: { header: {}, payload: randomBytes(2000) } } as unknown as StoredBlock;
     for (let n = 0; n < count; n++) await store.append(stored);
   };
   await grow(10);

@@ -15,6 +15,8 @@ import { INDEX_INTERVAL_BYTES, type IndexEntry, scanSegment } from "./scan.ts";
 const magic = Buffer.from("CORACLE1", "latin1");
 const SEGMENT_HEADER_BYTES = 16;
 const COPY_BYTES = 1 << 20;
+/** The distance between the entries of a thinned index. A log of 100 GB then has 10 MB of them. */
+const THIN_INTERVAL_BYTES = 512 << 10;
 
 /**
  * With this flag, a write is durable when it returns. Writing and syncing are one call, and so one trip to a thread
@@ -67,6 +69,7 @@ export class Segment {
   #file: FileHandle;
   #inode: number;
   #sparseIndex: IndexEntry[];
+  #isThin = false;
   /** Size of the file. Everything after the records is zeros. */
   #fileBytes: number;
   /** Bytes of zeros to keep after the records at all times. */
@@ -153,8 +156,17 @@ export class Segment {
       if (tail !== "clean" || nextIndex !== this.nextIndex)
         throw corrupt(this.path, `record ${nextIndex} is unreadable, or a segment file is missing after it`, end);
       [this.end, this.#sparseIndex, this.#isScanned] = [end, sparseIndex, true];
+      this.thinIndex();
     });
     await this.#scanning;
+  }
+
+  /** For a segment that is rarely read: trades memory for longer reads. */
+  thinIndex(): void {
+    const kept: IndexEntry[] = [];
+    for (const entry of this.#sparseIndex)
+      if (entry.offset - (kept.at(-1)?.offset ?? -THIN_INTERVAL_BYTES) >= THIN_INTERVAL_BYTES) kept.push(entry);
+    [this.#sparseIndex, this.#isThin] = [kept, true];
   }
 
   static async #recover(
@@ -335,7 +347,8 @@ export class Segment {
   async #offsetOf(index: number): Promise<number> {
     if (index === this.nextIndex) return this.end;
     const entry = this.#indexEntryBefore(index);
-    const window = await this.#readAt(entry.offset, INDEX_INTERVAL_BYTES + RECORD_HEADER_BYTES);
+    const maxDistance = INDEX_INTERVAL_BYTES + (this.#isThin ? THIN_INTERVAL_BYTES : 0);
+    const window = await this.#readAt(entry.offset, maxDistance + RECORD_HEADER_BYTES);
     let at = 0;
     for (let passed = entry.index; passed < index; passed++) {
       const header = readHeader(window, at);

@@ -22,7 +22,8 @@ export interface WalOptions {
   readonly retryMs?: number;
   /**
    * Whether all but the last two segments are checked when they are first read, instead of when the log is opened. For
-   * logs that grow without end. A read then rejects with `corrupt` if its segment is damaged. Default: false.
+   * logs that grow without end. A read then rejects with `corrupt` if its segment is damaged. Those segments also get a
+   * coarser index in memory, so a read of one takes up to 512 KiB more from the disk. Default: false.
    */
   readonly scansLazily?: boolean;
   /**

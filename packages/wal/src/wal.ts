@@ -335,6 +335,7 @@ export class SegmentedWal implements OpenWal {
     await this.#lastSegment.trim();
     const next = await Segment.create(dir, this.#lastSegment.nextIndex, reserveBytes);
     this.#segments.push(next);
+    if (this.#options.scansLazily) this.#segments.at(-3)?.thinIndex();
     await syncFolder(this.#options.dir);
     // Allocate the reserve at once, before other programs take the space that the last segment gave back.
     await next.reserve();

@@ -54,3 +54,16 @@ it.each([
   wal = await openWal({ dir });
   expect([wal.lastIndex, await recordAt(kept + 1)]).toEqual([kept + 1, "new"]);
 });
+
+it("old segments return records of mixed sizes from their thinned index, before and after a restart", async () => {
+  const sizeAt = (index: number) => (index % 97 === 0 ? 600_000 : 3_000 + index);
+  const indexes = Array.from({ length: 600 }, (_, index) => index + 6);
+  const recordOf = (index: number) => Buffer.alloc(sizeAt(index), index);
+  wal = await open(1 << 20);
+  for (let at = 0; at < indexes.length; at += 50) await wal.append(indexes.slice(at, at + 50).map(recordOf));
+  for (let start = 0; start < 2; start++) {
+    for (const index of indexes) expect(recordOf(index).equals((await wal.read(index, 0))[0]), `${index}`).toBe(true);
+    await wal.close();
+    wal = await open(1 << 20);
+  }
+});

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { type Damage, damageIn, type Pace } from "@coracle/base/integrity";
 import { type OpenWal, openWal } from "@coracle/wal";
 import type { StoredBlock } from "../types.ts";
@@ -7,6 +8,21 @@ import { JoiningNodes } from "./joining-nodes.ts";
 
 /** How many of the last blocks are read to see whether a key has signed lately. */
 const RECENT_BLOCKS = 100;
+/** The first byte of a compressed record. Others begin with a length, which is never that large. */
+const DEFLATED = 0xff;
+/** A larger block is mostly payload, and compressing it would hold up consensus. */
+const MAX_DEFLATED_BYTES = 64 << 10;
+
+/** An empty block is mostly text that repeats keys and signatures, and shrinks to a quarter. */
+function recordOf(stored: StoredBlock): Buffer {
+  const packed = pack(stored);
+  return packed.length > MAX_DEFLATED_BYTES ? packed : Buffer.concat([Buffer.of(DEFLATED), deflateRawSync(packed)]);
+}
+
+function blockIn({ buffer, byteOffset, length }: Uint8Array): StoredBlock {
+  const record = Buffer.from(buffer, byteOffset, length);
+  return unpack(record[0] === DEFLATED ? inflateRawSync(record.subarray(1)) : record) as StoredBlock;
+}
 
 export class BlockStore {
   readonly #wal: OpenWal;
@@ -39,7 +55,7 @@ export class BlockStore {
 
   /** The block is durable when this resolves. */
   async append(stored: StoredBlock): Promise<void> {
-    const height = await this.#wal.append([pack(stored)]);
+    const height = await this.#wal.append([recordOf(stored)]);
     if (height - this.#wal.firstIndex > 2 * this.#retained)
       await this.#wal.dropBefore(this.joiningNodes.firstKept(height - this.#retained));
   }
@@ -50,7 +66,7 @@ export class BlockStore {
     await this.append(stored);
   }
 
-  /** Reads blocks from this height on: at least one, if there is any. */
+  /** Reads blocks from this height on: at least one, if there is any. `maxBytes` counts them as they are stored. */
   async read(height: number, maxBytes: number, maxBlocks?: number): Promise<readonly StoredBlock[]> {
     if (height < this.firstHeight || height > this.lastHeight) return [];
     const records = await this.#wal.read(height, maxBytes).catch((error: unknown) => {
@@ -58,9 +74,7 @@ export class BlockStore {
       if (damage) this.onDamage?.(damage);
       throw error;
     });
-    return records
-      .slice(0, maxBlocks)
-      .map((record) => unpack(Buffer.from(record.buffer, record.byteOffset, record.length)) as StoredBlock);
+    return records.slice(0, maxBlocks).map(blockIn);
   }
 
   /** The last height that this key signed, or -1. Searches the last `depth` blocks, and at least `RECENT_BLOCKS`. */

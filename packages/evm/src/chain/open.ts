@@ -88,9 +88,11 @@ function initGenesis(store: ChainStore, states: StateStore, genesis: Genesis): v
   // No crash empties one file after the other has grown. Taking it for a new one would undo all states.
   if (!storedHash && states.head && states.head.block.number > number) throw lost(store.file, "its blocks are lost");
   if (isNew) keep(states, { number, hash });
-  if (storedHash) return;
+  // Releases without the short form read the genesis block at every start. So they refuse the folder at once.
+  if (storedHash && store.isShort(storedHash)) return;
   store.write((writer) => {
     writer.block(packBlock({ block, receipts: [] }));
+    if (storedHash) return;
     writer.canonical(number, hash);
     for (const mark of ["genesis", "latest", "safe", "finalized"] as const) writer.mark(mark, hash);
     if (number > 0n) writer.mark("oldest", hash);

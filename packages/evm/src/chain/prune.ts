@@ -30,7 +30,7 @@ export function prune(chain: StoredChain, writer: ChainWriter, { genesis, keepFr
       writer.position(transaction.hash, undefined);
       transactions++;
     }
-    for (const part of ["block", "senders", "receipts"] as const) writer.part(part, hash, undefined);
+    writer.removeBody(hash);
     if (number - KEPT_HEADERS > genesis) deleteHeader(chain, writer, number - KEPT_HEADERS);
   }
   if (number > first) writer.mark("oldest", chain.hashAt(number));

@@ -9,19 +9,14 @@ import type { ReadView, CheckedTable as Table } from "../lmdb/table.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
 import type { Bytes, Hash } from "../types.ts";
+import { type BlockParts, emptyBlockPart, emptyBlockRow, isEmptyBlockRow } from "./empty-block.ts";
 
-/** A block as it is stored. Parts that are read separately are stored separately. */
-export interface StoredBlock {
+/** A block as it is stored. Parts that are read separately are stored separately, unless the block is empty. */
+export interface StoredBlock extends BlockParts {
   readonly hash: Hash;
-  readonly header: Bytes;
-  /** The whole block as RLP. */
-  readonly block: Bytes;
-  /** 20 bytes for each transaction. Recovering senders again would take up most of the time for reading a block. */
-  readonly senders: Bytes;
-  readonly receipts: Bytes;
 }
 
-export type BlockPart = Exclude<keyof StoredBlock, "hash">;
+export type BlockPart = keyof BlockParts;
 
 /**
  * The names of marks: stored pointers to a block, like Git's refs. `oldest` is the first block after a pruned range.
@@ -118,11 +113,19 @@ export class ChainStore {
   }
 
   read(part: BlockPart, hash: Hash): Bytes | undefined {
-    return this.#get(this.#parts[part], hash);
+    const row = this.#get(this.#parts.header, hash);
+    if (row && isEmptyBlockRow(row)) return emptyBlockPart(row, part);
+    return part === "header" ? row : this.#get(this.#parts[part], hash);
   }
 
   has(hash: Hash): boolean {
-    return this.read("header", hash) !== undefined;
+    return this.#get(this.#parts.header, hash) !== undefined;
+  }
+
+  /** Whether the block is stored in the short form of an empty one. */
+  isShort(hash: Hash): boolean {
+    const row = this.#get(this.#parts.header, hash);
+    return row !== undefined && isEmptyBlockRow(row);
   }
 
   hashAt(number: bigint): Hash | undefined {
@@ -181,7 +184,13 @@ export class ChainStore {
     const change = () => {
       action({
         block: (block) => {
-          for (const part of parts) put(this.#parts[part], block.hash, block[part]);
+          const row = emptyBlockRow(block);
+          if (row) put(this.#parts.header, block.hash, row);
+          else for (const part of parts) put(this.#parts[part], block.hash, block[part]);
+        },
+        removeBody: (hash) => {
+          if (this.isShort(hash)) put(this.#parts.header, hash, this.read("header", hash));
+          for (const part of parts) if (part !== "header") put(this.#parts[part], hash, undefined);
         },
         part: (part, hash, value) => put(this.#parts[part], hash, value),
         canonical: (number, hash) => put(this.#canonical, heightKey(number), hash),
@@ -238,6 +247,8 @@ export class ChainStore {
 /** Passing undefined removes the entry. */
 export interface ChainWriter {
   block(block: StoredBlock): void;
+  /** Leaves only the header. */
+  removeBody(hash: Hash): void;
   part(part: BlockPart, hash: Hash, value: Bytes | undefined): void;
   canonical(number: bigint, hash: Hash | undefined): void;
   position(transaction: Hash, position: Position | undefined): void;

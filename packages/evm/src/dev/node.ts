@@ -32,6 +32,8 @@ export interface DevelopmentOptions {
   readonly accounts: readonly DevelopmentAccount[];
   /** Milliseconds between blocks. 0 means that each transaction is mined at once. */
   readonly miningIntervalMs?: number;
+  /** Asked once in each interval. If it returns false, that interval has no block. Default: each has one. */
+  readonly isBlockDue?: () => boolean;
   /** Called when mining at intervals begins to fail; it keeps trying. Without this, the error ends the process. */
   readonly onError?: (error: unknown) => void;
   /** Seconds since 1970. */
@@ -67,14 +69,15 @@ export class DevelopmentNode {
   #nextTemplate: Partial<BlockTemplate> = {};
   #resetPosition: ChainPosition;
 
-  constructor(node: ChainNode, { accounts, miningIntervalMs = 0, onError, now = seconds }: DevelopmentOptions) {
+  constructor(node: ChainNode, options: DevelopmentOptions) {
+    const { accounts, miningIntervalMs = 0, isBlockDue = () => true, onError, now = seconds } = options;
     this.#node = node;
     this.#chain = node.chain;
     this.#editor = new StateEditor(node);
     this.#keys = new Map(accounts.map((account) => [toHex(account.address), account]));
     this.clock = new BlockClock(now);
     this.#miner = new Miner(
-      { mineWaiting: () => this.#mineWaiting(), mineOne: () => this.#mineOne(), onError },
+      { mineWaiting: () => this.#mineWaiting(), mineOne: () => isBlockDue() && this.#mineOne(), onError },
       { isAutomatic: miningIntervalMs === 0, intervalMs: miningIntervalMs },
     );
     this.#resetPosition = this.#chain.position;

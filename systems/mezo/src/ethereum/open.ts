@@ -1,7 +1,7 @@
 /**
- * A test Ethereum chain, for deployments without a real one. It makes a block every second, and each is final two
- * blocks later. Anybody who can reach it can spend its account's money. But nobody can change the past, on which the
- * bridge relies.
+ * A test Ethereum chain, for deployments without a real one. It makes a block every second unless it is idle, and each
+ * is final two blocks later. Anybody who can reach it can spend its account's money. But nobody can change the past, on
+ * which the bridge relies.
  */
 import {
   backendSource,
@@ -15,6 +15,7 @@ import {
 import { privateFolder } from "@coracle/pod";
 import { listenerOf } from "../listener.ts";
 import { testChainSetup } from "./genesis.ts";
+import { blockSchedule } from "./schedule.ts";
 
 const BLOCK_MS = 1000;
 const FINALITY_DISTANCE = 2n;
@@ -55,7 +56,9 @@ export async function openEthereum({
   await privateFolder(dir);
   const { genesis, accounts } = storedGenesis(dir, () => testChainSetup(validators, mezoChainId));
   const chain = await openChain({ dir, genesis, finalityDistance: FINALITY_DISTANCE });
-  const node = new DevelopmentNode(new ChainNode(chain), { accounts, miningIntervalMs: blockMs });
+  const chainNode = new ChainNode(chain);
+  const isBlockDue = blockSchedule(() => chainNode.pool.size.pending > 0);
+  const node = new DevelopmentNode(chainNode, { accounts, miningIntervalMs: blockMs, isBlockDue });
   // Leave out the methods that change time, balances and the past.
   const { extension: _, ...service } = node.service;
   try {

@@ -1,5 +1,5 @@
 /**
- * Tells when the rollup is idle. An empty block takes almost 3 KB on every disk, so an idle rollup makes fewer of them.
+ * Tells when the rollup is idle. An empty block takes half a KB on every disk, so an idle rollup makes fewer of them.
  * Nobody waits longer for that: a transaction gets its block at once.
  */
 import { areEqual, type Chain, EMPTY_ROOT, type Hash, type Header } from "@coracle/evm";
