@@ -36,6 +36,7 @@ async function metricsOf(system) {
   }
   if (sources(`systems/${system}`).some(({ text }) => text.includes("registerRpcMetrics(")))
     (await import("@coracle/pod")).registerRpcMetrics(stub, system);
+  (await import("@coracle/pod")).registerCapacityMetrics(stub, { prefix: system });
   const integrity = sources("packages/pod").find(({ path }) => path === "integrity/metrics.ts");
   (await compiled(integrity)).registerIntegrityMetrics(stub, system, stub);
   return [...rows].map(([name, rest]) => [code(name), ...rest]);

@@ -29,8 +29,13 @@ export function testRules(cwd: string, rules: string, scenarios: readonly Scenar
     const checks = [{ expr: `${FIRED} # ${name}`, eval_time: "14m", exp_samples: samples }];
     return { interval: "1m", input_series: series, promql_expr_test: checks };
   });
+  return runTests(cwd, rules, { tests });
+}
+
+/** Like `testRules`, for a file of tests in promtool's own format. */
+export function runTests(cwd: string, rules: string, file: object): string {
   writeFileSync(join(cwd, "rules.yaml"), rules);
-  writeFileSync(join(cwd, "tests.yaml"), JSON.stringify({ rule_files: ["rules.yaml"], tests }));
+  writeFileSync(join(cwd, "tests.yaml"), JSON.stringify({ rule_files: ["rules.yaml"], ...file }));
   const env = { ...process.env, ...GO_CLIENT_ENV };
   const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", "tests.yaml"], { cwd, env });
   return status === 0 ? "" : `failed: ${stdout}${stderr}`;

@@ -70,6 +70,7 @@ export type {
 } from "./election/types.ts";
 export { type EnsureSecretOptions, ensureSecret } from "./ensure-secret.ts";
 export { ElectionError, PodError, type PodErrorCode } from "./errors.ts";
+export { type CapacityOptions, registerCapacityMetrics, type UsedRatio } from "./health/capacity-metrics.ts";
 export { installationLabels } from "./health/installation-labels.ts";
 export { registerRpcMetrics } from "./health/rpc-metrics.ts";
 export { createHealth, serveHealth } from "./health/server.ts";

@@ -1,6 +1,6 @@
 /** The dashboard and the alerts may only name metrics that a node exports. */
 import { readFileSync } from "node:fs";
-import { createWitness, monitorIntegrity, silentLogger } from "@coracle/pod";
+import { createWitness, monitorIntegrity, registerCapacityMetrics, silentLogger } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -27,6 +27,7 @@ async function exported(): Promise<string[]> {
   const health = { metrics: registry, ready: () => undefined, serveJson: () => undefined };
   createWitness({ health, prefix: "blockchain", data: [] });
   monitorIntegrity({ health, prefix: "blockchain" });
+  registerCapacityMetrics(registry, { prefix: "blockchain" });
   events.stop();
   stop();
   return registry.getMetricsAsArray().map(({ name }) => name);

@@ -1,7 +1,7 @@
 /** The dashboard and the alerts may only name metrics that a member exports. */
 
 import { readFileSync } from "node:fs";
-import { serveHealth } from "@coracle/pod";
+import { registerCapacityMetrics, serveHealth } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { monitorData } from "../src/node/member-data.ts";
@@ -24,6 +24,7 @@ async function exported(shards?: number): Promise<{ names: string[]; text: strin
   const log = { status: () => ({ ...solo.log.status(), replicas: [replica] }) };
   metrics.observe({ ...solo, log, disk: { freeBytes: 1e9, refusal: () => "full" } } as unknown as Replica);
   registerDesiredMembers(health.metrics, async () => 3);
+  registerCapacityMetrics(health.metrics, { prefix: "kvstore" });
   const guard = { problem: () => undefined, digests: () => [] };
   monitorData(guard as never, health, { id: "kvstore-0" } as never);
   const layout = shards === undefined ? null : { shards };

@@ -257,3 +257,32 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The last trial restore has failed, or is three hours late."
           action: "coracle backups mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} --verify runs one."
           runbook: docs/guides/monitoring.md#trial-restore-failing
+  - name: mezo-capacity
+    interval: 2m
+    rules:
+      # The days that are left: the room above the last day's peak, divided by the growth in a day. Growth is measured
+      # between the lows of two days, which a sawtooth does not move. The least of five measurements in two days counts,
+      # so a single step is no growth either. A pod that is too young for all five is not judged.
+      - alert: MezoFullInTwoWeeks
+        expr: |
+          (1 - max by (namespace, installation, pod, resource) (max_over_time(mezo_capacity_used_ratio[1d])))
+            / (min_over_time((
+                min by (namespace, installation, pod, resource) (min_over_time(mezo_capacity_used_ratio[1d]))
+                  - min by (namespace, installation, pod, resource) (min_over_time(mezo_capacity_used_ratio[1d] offset 1d))
+              )[60h:12h]) > 0) < 15
+            and on (namespace, installation, pod, resource) last_over_time(mezo_capacity_used_ratio[1d] offset 84h)
+            and on (namespace, installation, pod, resource) last_over_time(mezo_capacity_used_ratio[1h])
+        for: 1h
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The {{ $labels.resource }} of {{ $labels.pod }} will be full in about {{ $value | printf `%.0f` }} days."
+          action: "Enlarge the PVC or raise the limit, or store less."
+          runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+      - alert: MezoNearlyFull
+        expr: max by (namespace, installation, pod, resource) (mezo_capacity_used_ratio) > 0.9
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
+          action: "Enlarge the PVC or raise the limit now."
+          runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory

@@ -1,7 +1,7 @@
 /** The dashboard and the alerts may only name metrics that are exported. */
 
 import { readFileSync } from "node:fs";
-import { createWitness, monitorIntegrity } from "@coracle/pod";
+import { createWitness, monitorIntegrity, registerCapacityMetrics } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -32,6 +32,7 @@ it("a node exports every metric that the dashboard and the alerts name", () => {
   const node = { registry, namespace: "cometbft", node: () => undefined, isCatchingUp: () => false, publicKey: "00" };
   registerMetrics(node);
   registerBridgeMetrics(registry, () => undefined);
+  registerCapacityMetrics(registry, { prefix: "mezo" });
   createWitness({ health: { metrics: registry, serveJson() {}, ready() {} }, prefix: "mezo", data: [] });
   monitorIntegrity({ prefix: "mezo", health: { metrics: registry, serveJson() {}, ready() {} } });
   const sidecar = [...read("src/bridge/sidecar.ts").matchAll(/gauge\(\s*"(\w+)"/g)].map(([, name]) => name);

@@ -1,5 +1,7 @@
 /** The dashboard and the alerts may only name metrics that are exported. */
+
 import { readFileSync } from "node:fs";
+import { registerCapacityMetrics } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
@@ -27,6 +29,7 @@ it("mojave exports every metric that the dashboard and the alerts use", () => {
   const registry = new Registry();
   registerNode(registry, undefined as never);
   registerCalls([registry]);
+  registerCapacityMetrics(registry, { prefix: "mojave" });
   registerSequencer(registry).observe(undefined as never);
   registerSettlementMetrics(registry, undefined as never);
   registerBridgeMetrics(registry, undefined as never);

@@ -6,6 +6,7 @@ import {
   loadConfig,
   monitorIntegrity,
   podIdentity,
+  registerCapacityMetrics,
   runPod,
   serveHealth,
 } from "@coracle/pod";
@@ -25,6 +26,7 @@ export async function runNode(argv: readonly string[]): Promise<void> {
   const logger = createLogger({ fields: identity.inKubernetes ? { pod: identity.name } : {} });
   const health = await serveHealth({ port: settings.healthPort });
   health.hold("starting");
+  registerCapacityMetrics(health.metrics, { prefix: "blockchain", dataDir: nodeDir({ settings }) });
   const pod = { stop: (): void => void process.kill(process.pid, "SIGTERM") };
   const witness = createWitness({
     access: kubeWitness(settings.witness),

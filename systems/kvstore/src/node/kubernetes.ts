@@ -15,6 +15,7 @@ import {
   type Logger,
   listenHost,
   podIdentity,
+  registerCapacityMetrics,
   runPod,
   type SharedSecret,
   serveHealth,
@@ -46,6 +47,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   const host = listenHost(configured.host);
   const health = await serveHealth({ port: configured.healthPort });
   health.hold("starting");
+  registerCapacityMetrics(health.metrics, { prefix: "kvstore", dataDir: configured.dataDir });
   const kube = await connectKube();
   const pods = configured.replicationEnabled ? discover({ kube, logger, port: configured.replicationPort }) : undefined;
   const secret = sharedSecret(configured, kube, identity.namespace, logger);

@@ -1,6 +1,6 @@
 /** `kvstore server` without Kubernetes: one primary on this machine, with the same store, log and commands. */
 
-import { type Logger, runPod, serveHealth } from "@coracle/pod";
+import { type Logger, registerCapacityMetrics, runPod, serveHealth } from "@coracle/pod";
 import { serveCompaction } from "./compaction.ts";
 import { replicaPhase } from "./lifecycle.ts";
 import { createLocalElection } from "./local-election.ts";
@@ -25,6 +25,7 @@ export async function runStandalone(settings: ServerSettings, logger: Logger): P
   };
   const replica = await startReplica(options);
   const health = await serveHealth({ host, port: settings.healthPort });
+  registerCapacityMetrics(health.metrics, { prefix: "kvstore", dataDir: settings.dataDir });
   const monitor = monitorData(replica.guard, health, options);
   serveCompaction(health, replica, logger);
   await runPod({

@@ -2,7 +2,7 @@
  * `mezod ethereum-sidecar`: the process that reads the bridge's deposits from Ethereum for validators, and sends their
  * payouts to it.
  */
-import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
+import { createLogger, type PodRuntime, registerCapacityMetrics, runPod, serveHealth } from "@coracle/pod";
 import { Gauge } from "prom-client";
 import type { Account } from "../keys/account.ts";
 import { depositsOf } from "./deposits.ts";
@@ -34,6 +34,7 @@ export async function runSidecar(options: SidecarOptions): Promise<PodRuntime> {
   const node = await connectEthereum({ address: ethereumNodeAddress, requestsPerMinute });
   const follower = new LockFollower({ node, bridge, network, batchSize, logger });
   const health = await serveHealth();
+  registerCapacityMetrics(health.metrics, { prefix: "mezo" });
   health.ready("ethereum", () => follower.notReady());
   gauge("mezo_sidecar_failing", "1 while Ethereum can't be read", () => Number(follower.failure !== undefined));
   gauge("mezo_sidecar_events", "Deposit events that the sidecar holds", () => follower.events.size);

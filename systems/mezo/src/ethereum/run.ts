@@ -1,6 +1,6 @@
 /** `mezod testnet ethereum`: runs a local Ethereum chain with the bridge's contracts, for tests. */
 import { MAX_TIMER_MS } from "@coracle/base/async";
-import { createLogger, type PodRuntime, runPod, serveHealth } from "@coracle/pod";
+import { createLogger, type PodRuntime, registerCapacityMetrics, runPod, serveHealth } from "@coracle/pod";
 import { TEST_BRIDGE, TEST_TOKEN } from "../bridge/networks.ts";
 import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts";
 
@@ -8,6 +8,7 @@ import { type EthereumOptions, openEthereum, type TestEthereum } from "./open.ts
 export async function runEthereum(options: EthereumOptions): Promise<PodRuntime> {
   const logger = createLogger({ fields: { part: "ethereum" } });
   const health = await serveHealth();
+  registerCapacityMetrics(health.metrics, { prefix: "mezo", dataDir: options.dir });
   let ethereum: TestEthereum | undefined;
   return runPod({
     logger,

@@ -16,6 +16,7 @@ import {
   type Phase,
   type PodRuntime,
   privateFolder,
+  registerCapacityMetrics,
   runPod,
   serveHealth,
   type Witness,
@@ -61,6 +62,7 @@ export async function runNode(home: Home): Promise<PodRuntime> {
   await privateFolder(files.data);
   const keys = { nodeKey: await readKey(files.nodeKey), validatorKey: await readKey(files.validatorKey) };
   const health = await serveHealth();
+  registerCapacityMetrics(health.metrics, { prefix: "mezo", dataDir: files.data });
   const log = consensusLogger(logger, namesIn(genesis));
   const node = new RunningNode({ home, settings, genesis, keys, health, log, logger, sidecar: sidecarOf(settings) });
   // A migration, a snapshot or the wait for an intact peer may take any time.

@@ -1,5 +1,5 @@
 /** Metrics for Prometheus. Gauges are read on request; counters and histograms are updated by Raft's hooks. */
-import type { HealthServer } from "@coracle/pod";
+import { type HealthServer, registerCapacityMetrics } from "@coracle/pod";
 import type { RaftMetrics } from "@coracle/raft";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { CallStats } from "../etcd/call-stats.ts";
@@ -84,7 +84,13 @@ function onLeaderChange(raft: MetricSources["raft"], onChange: () => void): void
 
 const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-export function registerMetrics(registry: Registry): Metrics {
+export function registerMetrics(registry: Registry, dataDir?: string): Metrics {
+  let kv: MetricSources["kv"] | undefined;
+  const resources = {
+    quota: () => kv && kv.status().sizeBytes / kv.status().quotaBytes,
+    store: () => kv?.status().memoryShare,
+  };
+  registerCapacityMetrics(registry, { prefix: "whitewater", dataDir, resources });
   const registers = [registry];
   const histogram = (name: string, help: string): Histogram =>
     new Histogram({ name, help, buckets: BUCKETS, registers });
@@ -124,6 +130,7 @@ export function registerMetrics(registry: Registry): Metrics {
       snapshotReceived: () => snapshots.inc({ what: "received" }),
     },
     observe: (member) => {
+      kv = member.kv;
       onLeaderChange(member.raft, () => leaderChanges.inc());
       for (const [name, help, read] of [...GAUGES, ...etcdGauges]) {
         const collect = function (this: Gauge): void {

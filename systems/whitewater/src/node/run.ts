@@ -148,7 +148,7 @@ class Server {
     const tls = tlsFiles(this.#settings);
     const forClients = { clientTls: clientTls(this.#settings, tls), tokens: await this.#tokens() };
     const health = await createHealth();
-    const metrics = registerMetrics(health.metrics);
+    const metrics = registerMetrics(health.metrics, dataDir);
     const kube = await connectIfNeeded(this.#settings, logger);
     const discoveryKube = this.#settings.labelSelector === undefined ? undefined : kube;
     const discovery = startDiscovery(this.#settings, discoveryKube, logger, {
