@@ -11,16 +11,16 @@ import { scriptOf } from "../bridge/payout.ts";
 import { assertSums } from "../bridge/sums.ts";
 import { type SigningProposal, type Vault, vaultWith } from "../bridge/vaults.ts";
 import { withoutSignatures } from "../bridge/wallet.ts";
+import { Accountant, type AccountantOptions } from "./accountant.ts";
 import { type Decision, decide, orderOf, type SignerView } from "./decide.ts";
 import type { SweepFacts } from "./decide-sweep.ts";
 import { inputsOf, type VaultInput } from "./inputs.ts";
-import { type Liabilities, liabilitiesOf } from "./liabilities.ts";
 import { acceptanceOf, type SignAnswer, type SignRequest } from "./protocol.ts";
 import { VaultReader } from "./reader.ts";
 import { type Custody, MAX_VAULT_INPUTS, publicKeyOf } from "./setting.ts";
 import type { SettledTransfers } from "./transfers.ts";
 
-export interface CosignerOptions {
+export interface CosignerOptions extends Pick<AccountantOptions, "entriesPerStep"> {
   readonly key: Bytes;
   /** The signer's own list of multisig addresses (vaults). Whoever can change it for a quorum can move the coins. */
   readonly custody: Custody;
@@ -67,19 +67,22 @@ export interface CosignerStatus {
 export class Cosigner {
   readonly #options: CosignerOptions;
   readonly #reader: VaultReader;
+  readonly #accountant: Accountant;
   #publicKey: string | undefined;
-  #liabilities: { readonly version: string; readonly liabilities: Liabilities } | undefined;
 
   constructor(options: CosignerOptions) {
     const { bitcoin, custody } = options;
     this.#options = options;
     this.#reader = options.reader ?? new VaultReader(bitcoin, custody.vaults[0].script, custody.fromHeight);
+    const beganWithKey = !custody.vaults[0].quorum;
+    this.#accountant = new Accountant({ ...options, vault: this.#reader, beganWithKey, scriptOf: this.#scriptOf });
   }
 
   /** Reads what is new on both chains. Don't call it twice at once. */
   async update(): Promise<void> {
     await this.#reader.update();
     await this.#options.rollup.update(this.#options.yieldNow);
+    await this.#accountant.update();
   }
 
   decide(proposal: SigningProposal, facts: SweepFacts = {}): Decision {
@@ -159,21 +162,10 @@ export class Cosigner {
   }
 
   #view(): SignerView {
-    const { custody, rollup: transfers, maxFeeRate, allowsUnbacked, maxInputs = MAX_VAULT_INPUTS } = this.#options;
+    const { custody, maxFeeRate, maxInputs = MAX_VAULT_INPUTS } = this.#options;
     const [{ vaults }, { state }] = [custody, this.#reader];
-    const version = `${this.#reader.version} ${transfers.version}`;
-    if (this.#liabilities?.version !== version) {
-      const liabilities = liabilitiesOf({
-        state,
-        transfers,
-        allowsUnbacked,
-        scriptOf: this.#scriptOf,
-        beganWithKey: !vaults[0].quorum,
-      });
-      this.#liabilities = { version, liabilities };
-    }
     const { committedBy, feeLimitBlocks = FEE_LIMIT_BLOCKS } = this.#options;
     const limitsExpiredUpTo = committedBy?.((this.#reader.height ?? 0) - feeLimitBlocks) ?? 0n;
-    return { vaults, maxFeeRate, maxInputs, state, limitsExpiredUpTo, liabilities: this.#liabilities.liabilities };
+    return { vaults, maxFeeRate, maxInputs, state, limitsExpiredUpTo, liabilities: this.#accountant.liabilities };
   }
 }

@@ -4,27 +4,52 @@
  *
  * Whatever a sequencer invents makes the bridge owe more: a mint without a deposit, or the refund of a withdrawal that
  * can be paid. A payment whose withdrawal it erases makes the bridge hold less. Both show as a shortfall.
+ *
+ * A transfer is forgotten once both chains have its part, so the ledger's size follows what is open and not the past.
+ * The result is the same however the events of the two chains interleave, since each signer reads at its own pace.
  */
 
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
 import type { Payment } from "../bridge/payments.ts";
-import { fingerprintOf } from "../bridge/payout-tag.ts";
+import { fingerprintOf, REFUND } from "../bridge/payout-tag.ts";
 import type { PendingWithdrawal } from "../bridge/plan.ts";
 import { refundedDeposit } from "../bridge/refunds.ts";
+import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
-import type { VaultSpend, VaultState } from "./reader.ts";
-import type { SettledMint, SettledTransfers } from "./transfers.ts";
+import type { Deposit, VaultSpend, VaultState } from "./reader.ts";
+import type { SettledMint } from "./transfers.ts";
 
-export interface LiabilitySources {
-  readonly state: VaultState;
-  readonly transfers: Pick<SettledTransfers, "mints" | "withdrawals">;
+/** A ledger holds only for the rules with which it began. */
+export interface LedgerRules {
   /** Whether the sequencers' key held the coins before they were moved to a multisig. */
   readonly beganWithKey: boolean;
+  /** The first withdrawal that the signers pay. The sequencers' key has dealt with those before it. */
+  readonly firstForSigners: bigint;
   /** Undefined if the text is no address. */
   readonly scriptOf: (address: string) => Bytes | undefined;
   /** Whether the rollup may begin with test coins. */
   readonly allowsUnbacked: boolean;
+}
+
+/** Plain data, so that it can be stored. Blocks don't name a mint's source, so it is found by `mintKey`. */
+export interface Ledger {
+  /** In satoshis, without the mints in `unbacked` and the spends in `waiting`. */
+  owed: bigint;
+  paid: number;
+  /** The numbers of withdrawals and mints so far. */
+  withdrawals: bigint;
+  mints: number;
+  /** Neither paid nor returned, in order. It includes those that can't be paid. */
+  readonly due: Map<bigint, PendingWithdrawal>;
+  readonly unnamed: Map<string, bigint>;
+  /** The ids that refunds have named, and `unnamed` lacked. */
+  readonly refunded: Set<string>;
+  /** By `mintKey`: how many deposits have no mint, and the mints that have no source, oldest first. Never both. */
+  readonly unminted: Map<string, number>;
+  readonly unbacked: Map<string, SettledMint[]>;
+  /** In order, from the first spend on that names a withdrawal which the rollup has not reached. */
+  readonly waiting: VaultSpend[];
 }
 
 export interface Liabilities {
@@ -40,39 +65,103 @@ export interface Liabilities {
   readonly unexplained: SettledMint | undefined;
 }
 
-export function liabilitiesOf(sources: LiabilitySources): Liabilities {
-  const { state, transfers, beganWithKey, scriptOf } = sources;
-  const firstForSigners = beganWithKey ? state.firstWithdrawal : 0n;
-  let owed = 0n;
-  for (const { to, satoshis } of state.deposits) if (!to || !isDonation(to)) owed += satoshis;
-  const unnamed = new Map(state.deposits.filter(({ to }) => !to).map(({ id, satoshis }) => [id, satoshis]));
-  for (const id of state.spendings.flatMap(({ tag, payments }) => refundedDeposit(tag, payments[1]?.script) ?? [])) {
-    owed -= unnamed.get(id) ?? 0n;
-    unnamed.delete(id);
+export const emptyLedger = (): Ledger => ({
+  ...{ owed: 0n, paid: 0, withdrawals: 0n, mints: 0 },
+  ...{ due: new Map(), unnamed: new Map(), refunded: new Set(), unminted: new Map(), unbacked: new Map(), waiting: [] },
+});
+
+const mintKey = (origin: bigint, to: Bytes, gwei: bigint): string => `${origin} ${toHex(to)} ${gwei}`;
+const returnKey = ({ from, satoshis }: PendingWithdrawal): string =>
+  mintKey(origins.returned, from, satoshis * GWEI_PER_SATOSHI);
+
+export function addDeposit(ledger: Ledger, { id, to, satoshis }: Deposit): void {
+  if (to ? isDonation(to) : ledger.refunded.delete(id)) return;
+  ledger.owed += satoshis;
+  if (!to) return void ledger.unnamed.set(id, satoshis);
+  const key = mintKey(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI);
+  if (!explainMint(ledger.unbacked, key)) ledger.unminted.set(key, (ledger.unminted.get(key) ?? 0) + 1);
+}
+
+export function addMint(ledger: Ledger, { allowsUnbacked }: LedgerRules, mint: SettledMint): void {
+  const { origin, to, gwei } = mint;
+  const isTestCoins = ledger.mints++ === 0 && allowsUnbacked && origin === origins.testCoins;
+  if (gwei === 0n || isDonation(to) || isTestCoins) return;
+  const key = mintKey(origin, to, gwei);
+  const deposits = ledger.unminted.get(key) ?? 0;
+  if (deposits === 0) ledger.unbacked.set(key, [...(ledger.unbacked.get(key) ?? []), mint]);
+  else if (deposits === 1) ledger.unminted.delete(key);
+  else ledger.unminted.set(key, deposits - 1);
+}
+
+/** Removes the oldest mint with this key. Returns whether there was one. The lists are replaced, not changed. */
+function explainMint(unbacked: Ledger["unbacked"], key: string): boolean {
+  const mints = unbacked.get(key);
+  if (mints && mints.length > 1) unbacked.set(key, mints.slice(1));
+  else unbacked.delete(key);
+  return mints !== undefined;
+}
+
+export function addWithdrawal(ledger: Ledger, rules: LedgerRules, withdrawal: IncludedWithdrawal): void {
+  const { number, satoshis, to } = withdrawal;
+  ledger.withdrawals++;
+  if (number < rules.firstForSigners) ledger.owed -= satoshis;
+  else ledger.due.set(number, { ...withdrawal, script: rules.scriptOf(to) ?? EMPTY, consolidationFees: 0n });
+  applyWaiting(ledger);
+}
+
+export function addSpend(ledger: Ledger, { beganWithKey }: LedgerRules, spend: VaultSpend): void {
+  const { tag, payments, vault } = spend;
+  const id = refundedDeposit(tag, payments[1]?.script);
+  if (id !== undefined) {
+    if (!ledger.unnamed.has(id)) ledger.refunded.add(id);
+    ledger.owed -= ledger.unnamed.get(id) ?? 0n;
+    ledger.unnamed.delete(id);
   }
-  const due = new Map<bigint, PendingWithdrawal>();
-  for (const withdrawal of transfers.withdrawals) {
-    if (withdrawal.number < firstForSigners) owed -= withdrawal.satoshis;
-    else due.set(withdrawal.number, { ...withdrawal, script: scriptOf(withdrawal.to) ?? EMPTY, consolidationFees: 0n });
+  if (!tag || tag.first >= REFUND || (vault === 0 && beganWithKey)) return;
+  ledger.waiting.push(spend);
+  applyWaiting(ledger);
+}
+
+/** Applies the spends whose meaning no later withdrawal can change. */
+function applyWaiting(ledger: Ledger): void {
+  const { due, waiting, withdrawals } = ledger;
+  const isDecided = ({ tag, payments }: VaultSpend) =>
+    (tag?.first ?? 0n) < withdrawals && payments.every(({ numbers }) => BigInt(numbers[1]) < withdrawals);
+  const before = due.size;
+  while (waiting[0] && isDecided(waiting[0]))
+    ledger.owed -= applySpend(due, waiting.shift() as VaultSpend, withdrawals);
+  ledger.paid += before - due.size;
+}
+
+/**
+ * Forgets the withdrawals that can't be paid and were returned, with their mints. `state` must be as of the last event
+ * from Bitcoin: a withdrawal to a later vault may yet be paid.
+ */
+export function forgetReturned({ due, unbacked, waiting }: Ledger, state: VaultState): void {
+  if (waiting.length > 0 || unbacked.size === 0) return;
+  for (const withdrawal of due.values())
+    if (isUnpayable(state, withdrawal) && explainMint(unbacked, returnKey(withdrawal))) due.delete(withdrawal.number);
+}
+
+/** Only the address decides between payment and refund. So a refunded withdrawal never has a signed payment to replay. */
+const isUnpayable = (state: VaultState, { script }: PendingWithdrawal): boolean =>
+  script.length === 0 || isOwn(state, script);
+
+export function liabilitiesOf(ledger: Ledger, { firstForSigners }: LedgerRules, state: VaultState): Liabilities {
+  const [due, unbacked] = [new Map(ledger.due), new Map(ledger.unbacked)];
+  let { owed } = ledger;
+  for (const spend of ledger.waiting) owed -= applySpend(due, spend, ledger.withdrawals);
+  const paid = ledger.paid + ledger.due.size - due.size;
+  for (const withdrawal of due.values()) {
+    if (!isUnpayable(state, withdrawal)) continue;
+    due.delete(withdrawal.number);
+    explainMint(unbacked, returnKey(withdrawal));
   }
-  const count = due.size;
-  for (const spending of state.spendings)
-    if (spending.vault > 0 || !beganWithKey) owed -= applySpend(due, spending, BigInt(transfers.withdrawals.length));
-  const paid = count - due.size;
-  // Only the address decides between payment and refund. So a refunded withdrawal never has a signed payment to replay.
-  const isUnpayable = ({ script }: PendingWithdrawal) => script.length === 0 || isOwn(state, script);
-  const refundable = [...due.values()].filter(isUnpayable);
-  for (const { number } of refundable) due.delete(number);
-  const unbackedMints = unexplainedMints(sources, refundable);
+  const unbackedMints = [...unbacked.values()].flat().sort((a, b) => Number(a.number - b.number));
   for (const { gwei } of unbackedMints) owed += (gwei + GWEI_PER_SATOSHI - 1n) / GWEI_PER_SATOSHI;
   // Refunds from before the move are not reported: they only cancel what was subtracted for their withdrawals.
-  return {
-    due,
-    paid,
-    owed,
-    unnamed,
-    unexplained: unbackedMints.find(({ origin }) => firstForSigners === 0n || origin !== origins.returned),
-  };
+  const unexplained = unbackedMints.find(({ origin }) => firstForSigners === 0n || origin !== origins.returned);
+  return { due, paid, owed, unnamed: new Map(ledger.unnamed), unexplained };
 }
 
 /**
@@ -128,23 +217,4 @@ export function withdrawalsPaidBy(
       break;
     }
   return [...paid];
-}
-
-/** The mints without a deposit or a refundable withdrawal, by account and amount: blocks don't name their source. */
-function unexplainedMints(sources: LiabilitySources, refundable: readonly PendingWithdrawal[]): readonly SettledMint[] {
-  const { state, transfers, allowsUnbacked } = sources;
-  const unmintedCounts = new Map<string, number>();
-  const addToCount = (origin: bigint, to: Bytes, gwei: bigint, change: number): number => {
-    const key = `${origin} ${toHex(to)} ${gwei}`;
-    const count = (unmintedCounts.get(key) ?? 0) + change;
-    unmintedCounts.set(key, count);
-    return count;
-  };
-  for (const { to, satoshis } of state.deposits)
-    if (to) addToCount(origins.bitcoin, to, satoshis * GWEI_PER_SATOSHI, 1);
-  for (const { from, satoshis } of refundable) addToCount(origins.returned, from, satoshis * GWEI_PER_SATOSHI, 1);
-  return transfers.mints.filter(({ origin, to, gwei }, position) => {
-    const isTestCoins = allowsUnbacked && position === 0 && origin === origins.testCoins;
-    return gwei > 0n && !isDonation(to) && !isTestCoins && addToCount(origin, to, gwei, -1) < 0;
-  });
 }

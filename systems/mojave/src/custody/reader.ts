@@ -1,6 +1,6 @@
 /**
- * A multisig signer's index of the bridge's coins, deposits and payouts. It is read from Bitcoin alone, and kept in
- * memory and in a journal. A vault is one of the bridge's addresses, and a move a transfer from one to the next.
+ * A multisig signer's index of the bridge's coins, deposits and payouts. It is read from Bitcoin alone. The
+ * coins are in memory, and the transactions in a journal. A vault is one of the bridge's addresses, and a move a transfer from one to the next.
  */
 
 import { areEqual, type Bytes } from "@coracle/evm";
@@ -14,7 +14,7 @@ import { type Payment, paymentsIn } from "../bridge/payments.ts";
 import { type PayoutTag, payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
 import type { LateDeposit } from "../bridge/vault-moves.ts";
 import { extendsPayoutChain, isAt } from "../bridge/vaults.ts";
-import type { Journal } from "../records/journal.ts";
+import { Journal } from "../records/journal.ts";
 
 export interface Deposit {
   readonly id: string;
@@ -34,12 +34,16 @@ export interface VaultSpend {
   readonly payments: readonly Payment[];
 }
 
+/** Is told what a transaction means for the bridge's debt. */
+export interface VaultListener {
+  onDeposit(deposit: Deposit): void;
+  onSpend(spend: VaultSpend): void;
+}
+
 /** The bridge's state as of a Bitcoin block. */
 export class VaultState {
   /** The scripts of all vaults so far. The last one takes deposits now. */
   readonly scripts: Bytes[];
-  readonly deposits: Deposit[] = [];
-  readonly spendings: VaultSpend[] = [];
   /** By `ID:INDEX`. Only the unspent ones. */
   readonly coins = new Map<string, Coin>();
   /** Unspent deposits to former vaults, by `ID:INDEX`. */
@@ -53,29 +57,34 @@ export class VaultState {
     this.scripts = [first];
   }
 
+  /** From the fields of one that was serialized. */
+  static from(fields: VaultState): VaultState {
+    return Object.assign(new VaultState(fields.scripts[0] as Bytes), fields);
+  }
+
   get vaultScript(): Bytes {
     return this.scripts.at(-1) as Bytes;
   }
 
   /** Returns whether the transaction concerns the bridge. */
-  applyTransaction(transaction: BitcoinTransaction, height: number): boolean {
+  applyTransaction(transaction: BitcoinTransaction, height: number, listener?: VaultListener): boolean {
     const { id, inputs, outputs } = transaction;
     const spends = inputs.map(outpointOf);
     const spent = spends.flatMap((outpoint) => this.coins.get(outpoint) ?? []);
     const forwarded = spends.filter((outpoint) => this.late.delete(outpoint));
-    if (spent.length > 0) this.#spend(transaction, spent);
+    if (spent.length > 0) this.#spend(transaction, spent, listener);
     const received = receivedIn(transaction, this.vaultScript);
     for (const coin of received) this.coins.set(coin.outpoint, { ...coin, height, script: this.vaultScript });
     if (spent.length > 0) return true;
     const to = received.length > 0 ? accountIn(outputs) : undefined;
     if (received.length > 0)
-      this.deposits.push({ id, to: to && Uint8Array.from(to), satoshis: sumOf(received), height });
+      listener?.onDeposit({ id, to: to && Uint8Array.from(to), satoshis: sumOf(received), height });
     const late = lateDepositsIn(transaction, this.scripts.slice(0, -1), height);
     for (const coin of late) this.late.set(coin.outpoint, coin);
     return received.length + late.length + forwarded.length > 0;
   }
 
-  #spend(transaction: BitcoinTransaction, spent: readonly Coin[]): void {
+  #spend(transaction: BitcoinTransaction, spent: readonly Coin[], listener: VaultListener | undefined): void {
     const { id, inputs, outputs } = transaction;
     const [move, vault] = [vaultMoveIn(transaction), this.scripts.length - 1];
     const isHandover = move !== undefined && !areEqual(move.script, this.vaultScript);
@@ -88,7 +97,7 @@ export class VaultState {
     if (isHandover) this.scripts.push(move.script);
     if (move || spent.length < inputs.length) return;
     const fee = outputs.reduce((rest, { value }) => rest - value, sumOf(spent));
-    this.spendings.push({
+    listener?.onSpend({
       vault,
       tag: payoutTagIn(transaction),
       fee,
@@ -97,54 +106,59 @@ export class VaultState {
   }
 }
 
-interface AppliedTransaction {
+export interface AppliedTransaction {
   readonly transaction: BitcoinTransaction;
   readonly height: number;
   /** The script that takes deposits after it. */
   readonly vaultScript: Bytes;
 }
 
+export type VaultJournal = Journal<AppliedTransaction, BlockLocator>;
+
+/** The state after the first `count` transactions. */
+interface Summary {
+  readonly count: number;
+  readonly state: VaultState;
+}
+
+/** A start replays at most this many transactions. */
+const SUMMARY_EVERY = 1_000;
+
 export class VaultReader {
   /** It is updated synchronously for each block, so readers never see part of a block. */
   state: VaultState;
-  /** Counts the changes of the state. */
-  version = 0;
+  /** The transactions that have changed the state. Only this reader changes it. */
+  readonly journal: VaultJournal;
   readonly #bitcoin: BlockSource;
   readonly #fromHeight: number;
-  #locator: BlockLocator | undefined;
-  /** The transactions that have changed the state. They are replayed at a start, and after a reorganisation. */
-  #applied: AppliedTransaction[] = [];
-  readonly #journal: Journal<AppliedTransaction, BlockLocator> | undefined;
+  /** The number of transactions in the last summary. */
+  #summarized = 0;
 
   /** `first` is the script with which the bridge began. */
-  constructor(
-    bitcoin: BlockSource,
-    first: Bytes,
-    fromHeight: number,
-    journal?: Journal<AppliedTransaction, BlockLocator>,
-  ) {
+  constructor(bitcoin: BlockSource, first: Bytes, fromHeight: number, journal: VaultJournal = new Journal()) {
     this.state = new VaultState(first);
     this.#bitcoin = bitcoin;
     this.#fromHeight = fromHeight;
-    this.#journal = journal;
-    const saved = journal?.load();
-    this.#locator = saved?.position;
-    if (saved) this.#replay(saved.entries);
+    this.journal = journal;
+    this.#replay();
   }
 
   /** Of the last block that was read. */
   get height(): number | undefined {
-    return this.#locator?.[0].height;
+    return this.journal.position?.[0].height;
   }
 
   /** Reads up to the tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
-    this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
-      if (undoneAbove !== undefined) this.#replay(this.#applied.filter(({ height }) => height <= undoneAbove));
+    const { journal } = this;
+    journal.position ??= await startLocator(this.#bitcoin, this.#fromHeight);
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position)) {
+      if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
       for (const block of blocks) if (block.height >= this.#fromHeight) this.#applyBlock(block);
-      this.#locator = locator;
-      this.#journal?.save(this.#applied, locator);
+      journal.save(locator);
+      if (journal.length - this.#summarized < SUMMARY_EVERY) continue;
+      this.#summarized = journal.length;
+      journal.saveSummary("state", { count: journal.length, state: this.state } satisfies Summary);
     }
   }
 
@@ -153,16 +167,25 @@ export class VaultReader {
     await this.update();
     if ((this.height ?? 0) < height - 1)
       throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height - 1}.`);
-    return (
-      this.#applied.findLast((applied) => applied.height < height)?.vaultScript ?? (this.state.scripts[0] as Bytes)
-    );
+    const count = this.journal.countWhile((applied) => applied.height < height);
+    return this.journal.get(count - 1)?.vaultScript ?? (this.state.scripts[0] as Bytes);
   }
 
-  #replay(transactions: AppliedTransaction[]): void {
-    this.#applied = transactions;
-    this.state = new VaultState(this.state.scripts[0] as Bytes);
-    for (const applied of this.#applied) this.state.applyTransaction(applied.transaction, applied.height);
-    this.version++;
+  #undoAbove(height: number): void {
+    const kept = this.journal.countWhile((applied) => applied.height <= height);
+    if (kept === this.journal.length) return;
+    this.journal.truncate(kept);
+    this.#replay();
+  }
+
+  #replay(): void {
+    const summary = this.journal.summary<Summary>("state");
+    this.state = summary ? VaultState.from(summary.state) : new VaultState(this.state.scripts[0] as Bytes);
+    this.#summarized = summary?.count ?? 0;
+    for (let index = this.#summarized; index < this.journal.length; index++) {
+      const { transaction, height } = this.journal.get(index) as AppliedTransaction;
+      this.state.applyTransaction(transaction, height);
+    }
   }
 
   /** Like the leader, it leaves out the coinbase. */
@@ -171,8 +194,7 @@ export class VaultReader {
     const [, ...transactions] = eachTransaction(block);
     for (const transaction of transactions) {
       if (!this.state.applyTransaction(transaction, height)) continue;
-      this.#applied.push({ transaction: withoutWitnesses(transaction), height, vaultScript: this.state.vaultScript });
-      this.version++;
+      this.journal.push({ transaction: withoutWitnesses(transaction), height, vaultScript: this.state.vaultScript });
     }
   }
 }

@@ -5,7 +5,7 @@ import type { YieldNow } from "../bridge/draft.ts";
 import type { IncludedWithdrawal } from "../bridge/rollup.ts";
 import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
-import type { Journal } from "../records/journal.ts";
+import { Journal } from "../records/journal.ts";
 import { isActive } from "../rules/rules.ts";
 
 export interface SettledMint {
@@ -15,21 +15,22 @@ export interface SettledMint {
   readonly gwei: bigint;
 }
 
-/** Both lists always cover the same prefix of the rollup's blocks. */
-export interface SettledTransfers {
+export interface BlockTransfers {
+  readonly height: bigint;
   readonly mints: readonly SettledMint[];
-  /** At the index of their number. */
+  /** Their numbers continue those of the block before. */
   readonly withdrawals: readonly IncludedWithdrawal[];
-  /** Counts the changes of the lists. */
-  readonly version: number;
+}
+
+export type TransferJournal = Journal<BlockTransfers, readonly [height: bigint, hash: Bytes | undefined]>;
+
+export interface SettledTransfers {
+  /** The blocks that have transfers. Its position is the last block that was read. */
+  readonly journal: TransferJournal;
+  /** How many of them are verified. Others may have been before, as before a restart. */
+  readonly count: number;
   update(yieldNow: YieldNow): Promise<void>;
 }
-
-interface BlockTransfers extends Pick<SettledTransfers, "mints" | "withdrawals"> {
-  readonly height: bigint;
-}
-
-type TransferJournal = Journal<BlockTransfers, readonly [height: bigint, hash: Bytes | undefined]>;
 
 const BLOCKS_AT_ONCE = 250n;
 
@@ -37,57 +38,38 @@ const BLOCKS_AT_ONCE = 250n;
 export const settledTransfers = (
   chain: Pick<Chain, "reader">,
   verified: () => bigint,
-  journal?: TransferJournal,
+  journal: TransferJournal = new Journal(),
 ): SettledTransfers => new ChainTransfers(chain, verified, journal);
 
 class ChainTransfers implements SettledTransfers {
-  mints: SettledMint[] = [];
-  withdrawals: IncludedWithdrawal[] = [];
-  version = 0;
+  readonly journal: TransferJournal;
+  count = 0;
   readonly #chain: Pick<Chain, "reader">;
   readonly #verified: () => bigint;
-  readonly #journal: TransferJournal | undefined;
-  /** The blocks with transfers up to `#height`. Some may not be verified now, as after a start. */
-  #blocks: BlockTransfers[] = [];
-  /** How many of them are in the two lists. */
-  #listed = 0;
-  #height = 0n;
+  #height: bigint;
   #hash: Bytes | undefined;
 
-  constructor(chain: Pick<Chain, "reader">, verified: () => bigint, journal?: TransferJournal) {
+  constructor(chain: Pick<Chain, "reader">, verified: () => bigint, journal: TransferJournal) {
     this.#chain = chain;
     this.#verified = verified;
-    this.#journal = journal;
-    const saved = journal?.load();
-    if (saved) [this.#blocks, this.#height, this.#hash] = [saved.entries, ...saved.position];
+    this.journal = journal;
+    [this.#height, this.#hash] = journal.position ?? [0n, undefined];
   }
 
   async update(yieldNow: YieldNow): Promise<void> {
+    const { journal } = this;
     for (; ; await yieldNow()) {
       const verified = this.#verified();
-      const isReplaced = this.#hash && !areEqual(this.#hash, this.#chain.reader.hashAt(this.#height) ?? EMPTY);
-      if (isReplaced) [this.#blocks, this.#height, this.#hash] = [[], 0n, undefined];
-      if (isReplaced || verified < (this.#blocks[this.#listed - 1]?.height ?? 0n)) this.#clearLists();
+      if (this.#hash && !areEqual(this.#hash, this.#chain.reader.hashAt(this.#height) ?? EMPTY)) {
+        [this.count, this.#height, this.#hash] = [0, 0n, undefined];
+        journal.truncate(0);
+        journal.save([0n, undefined]);
+      }
       const start = this.#height;
       while (this.#height < verified && this.#height < start + BLOCKS_AT_ONCE) this.#addBlock(this.#height + 1n);
-      if (this.#height > start) this.#journal?.save(this.#blocks, [this.#height, this.#hash]);
-      this.#listUpTo(verified);
+      if (this.#height > start) journal.save([this.#height, this.#hash]);
+      this.count = journal.countWhile(({ height }) => height <= verified);
       if (this.#height >= verified) return;
-    }
-  }
-
-  #clearLists(): void {
-    [this.mints, this.withdrawals, this.#listed] = [[], [], 0];
-    this.version++;
-  }
-
-  #listUpTo(verified: bigint): void {
-    for (const { height, mints, withdrawals } of this.#blocks.slice(this.#listed)) {
-      if (height > verified) return;
-      this.mints.push(...mints);
-      this.withdrawals.push(...withdrawals);
-      this.#listed++;
-      this.version++;
     }
   }
 
@@ -95,7 +77,10 @@ class ChainTransfers implements SettledTransfers {
     const { reader } = this.#chain;
     const required = <Value>(value: Value | undefined): Value => {
       if (value) return value;
-      throw new MojaveError("missing", `A signer needs all blocks of the rollup, but block ${height} is pruned.`);
+      throw new MojaveError(
+        "missing",
+        `This signer has pruned block ${height}, and needs it again. Empty its folder: it derives the blocks anew.`,
+      );
     };
     const hash = required(reader.hashAt(height));
     const { withdrawalsRoot = EMPTY_ROOT, logsBloom, timestamp } = required(reader.header(hash));
@@ -105,7 +90,7 @@ class ChainTransfers implements SettledTransfers {
       ? withdrawalsIn(required(reader.receipts(hash)), isActive(reader, "withdrawal-fee-limit", height))
       : [];
     if (mints.length + withdrawals.length > 0)
-      this.#blocks.push({
+      this.journal.push({
         height,
         mints: mints.map(({ index, validatorIndex, address, amount }) => ({
           number: index,

@@ -32,9 +32,10 @@ export function vaultLookup(bitcoin: BlockSource, known?: () => Activation | und
 }
 
 /** The first one counts, also in a commitment that was replaced: a thief of the key must not name another vault. */
-async function findActivation(bitcoin: BlockSource, commitments: readonly MinedCommitment[]) {
+async function findActivation(bitcoin: BlockSource, commitments: Iterable<MinedCommitment>) {
   const pieces = new Draft({ get: () => undefined, list: () => [] });
-  for (const commitment of commitments.filter(({ parts }) => parts.length > 0)) {
+  for (const commitment of commitments) {
+    if (commitment.parts.length === 0) continue;
     const blocks = await readPayload(bitcoin, commitment)
       .then(decodePayload)
       .catch((error: unknown) => (codeOf(error) === "invalid" ? [] : Promise.reject(error)));

@@ -9,11 +9,11 @@
  */
 import { type Address, areEqual, toChecksumAddress } from "@coracle/evm";
 import type { Quorum } from "../bridge/vaults.ts";
-import type { RollupProgress } from "../node/progress.ts";
+import { type RollupProgress, SILENCE_BLOCKS } from "../node/progress.ts";
 import type { TakeoverTerms } from "../settlement/takeover.ts";
 
-/** In confirmed blocks of Bitcoin. */
-export const SILENCE_BLOCKS = 144;
+export { SILENCE_BLOCKS };
+
 /** A signature must not outlive its grounds for long: the sequencers may come back. */
 export const MAX_VALIDITY_BLOCKS = 144;
 

@@ -1,11 +1,12 @@
 /** Follows the rollup from Bitcoin alone. Such a node asks no sequencer, and has only the blocks that are settled. */
 
 import { pause } from "@coracle/base/async";
-import { type Address, areEqual, type Chain, type ChainNode, EMPTY, toChecksumAddress } from "@coracle/evm";
+import { type Address, type ChainNode, toChecksumAddress } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
+import { FEE_LIMIT_BLOCKS } from "../bridge/fee-limit.ts";
 import { checkerStoreIn } from "../checks/accounting.ts";
 import { depositScriptBefore } from "../checks/bitcoin.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";
@@ -17,9 +18,10 @@ import { activationIn } from "../records/activation.ts";
 import { Journal } from "../records/journal.ts";
 import type { RecordStore } from "../records/records.ts";
 import { finalityOf, markFinality } from "../settlement/finality.ts";
-import { CommitmentReader, type MinedCommitment, type VaultLookup, withoutReplaced } from "../settlement/reader.ts";
-import { type RollupProgress, rollupProgress } from "./progress.ts";
+import { CommitmentReader, type MinedCommitment, type VaultLookup } from "../settlement/reader.ts";
+import { type RollupProgress, rollupProgress, SILENCE_BLOCKS } from "./progress.ts";
 import { SEALER } from "./sealers.ts";
+import { Milestones, sinceVerified } from "./verified-commitments.ts";
 
 export interface BitcoinFollowerOptions {
   readonly bitcoin: Bitcoin;
@@ -40,6 +42,8 @@ export interface BitcoinFollowerOptions {
   /** What the answers of `vaultBefore` depend on. Bitcoin is read again if these change. */
   readonly vaultSettings?: readonly unknown[];
   readonly checks?: CheckSettings;
+  /** For `oldestNeeded`. Default: `FEE_LIMIT_BLOCKS`. */
+  readonly feeLimitBlocks?: number | undefined;
   /** Reads what `checks` depend on. It is called after the commitments are read, and before their blocks are judged. */
   readonly beforeChecks?: () => Promise<void>;
   readonly logger: Logger;
@@ -57,6 +61,10 @@ export class BitcoinFollower {
   checker: Checker | undefined;
   /** As of the last round. Undefined while its Bitcoin node fails. */
   progress: RollupProgress | undefined;
+  /** False from its start until it has read Bitcoin once. Until then, `payableHeight` may be far too low. */
+  hasRead = false;
+  /** The last block that was committed up to `#deepHeight`. `progress` needs no earlier one. */
+  oldestNeeded = 0n;
   /** If `lag` is only an overdue forced transaction: the last block that was committed before its deadline. */
   #beforeCensorship: bigint | undefined;
   readonly #options: BitcoinFollowerOptions;
@@ -110,6 +118,7 @@ export class BitcoinFollower {
       fromHeight,
       new Journal(records, "commitments", settings),
     );
+    const milestones = new Milestones(reader, node.chain, new Journal(records, "milestones", settings));
     const checker = await resumeChecker(
       { ...this.#options.checks, bitcoin: this.#options.bitcoin, node, records },
       signal,
@@ -135,10 +144,15 @@ export class BitcoinFollower {
         throw error;
       });
       if (lag !== undefined && lag !== this.lag && !signal.aborted) logger.warn("not following", { reason: lag });
-      this.lag = lag;
       const isCurrent = isBitcoinRead && checker.failure === undefined;
-      this.progress = isCurrent ? rollupProgress(reader, node.chain, checker.overdue?.height) : undefined;
-      this.#beforeCensorship = isCurrent ? this.#heightBeforeCensorship(reader, checker) : undefined;
+      if (isCurrent) await milestones.update();
+      const beforeCensorship = isCurrent ? await this.#heightBeforeCensorship(reader, checker, lag) : undefined;
+      // Nothing yields from here on, so that a signer sees all of these from one round.
+      this.lag = lag;
+      this.progress = isCurrent ? rollupProgress(reader, milestones, checker.overdue?.height) : undefined;
+      this.#beforeCensorship = beforeCensorship;
+      this.hasRead ||= isBitcoinRead;
+      this.oldestNeeded = this.progress?.committedBy(this.#deepHeight(reader)) ?? this.oldestNeeded;
     }
   }
 
@@ -153,15 +167,18 @@ export class BitcoinFollower {
     };
   }
 
-  #heightBeforeCensorship(reader: CommitmentReader, { overdue, rejection, lastRejection, status }: Checker) {
-    const isOnlyFault = !rejection && (!lastRejection || lastRejection.forcedId) && this.lag === status.reason;
+  async #heightBeforeCensorship(reader: CommitmentReader, checker: Checker, lag: string | undefined) {
+    const { overdue, rejection, lastRejection, status } = checker;
+    const isOnlyFault = !rejection && (!lastRejection || lastRejection.forcedId) && lag === status.reason;
     if (!overdue || !isOnlyFault) return undefined;
-    const { commitments } = withoutReplaced(reader.commitments());
     const deadline = overdue.due + (status.confirmations ?? 1);
-    return verifiedHeight(
-      this.#options.node.chain,
-      commitments.filter(({ height }) => height < deadline),
-    );
+    return (await sinceVerified(reader, this.#options.node.chain, deadline)).height;
+  }
+
+  /** Twice as deep as the oldest commitment that a fee limit or a takeover depends on, and so deeper than any reorg. */
+  #deepHeight({ lastBlock }: CommitmentReader): number {
+    const { feeLimitBlocks = FEE_LIMIT_BLOCKS } = this.#options;
+    return (lastBlock?.height ?? 0) - 2 * Math.max(feeLimitBlocks, SILENCE_BLOCKS);
   }
 
   #setFinalized(height: bigint): void {
@@ -175,7 +192,7 @@ export class BitcoinFollower {
       await reader.update();
     } catch (error) {
       const { chain } = this.#options.node;
-      const height = verifiedHeight(chain, withoutReplaced(reader.commitments()).commitments);
+      const { height } = await sinceVerified(reader, chain);
       if (height < finalityOf(chain).finalized) this.#setFinalized(height);
       this.#lastProcessed = undefined;
       throw error;
@@ -184,9 +201,13 @@ export class BitcoinFollower {
 
   async #deriveBlocks(reader: CommitmentReader, bitcoin: BlockSource, checker: Checker, signal: AbortSignal) {
     const { node, records, logger } = this.#options;
-    const { commitments } = withoutReplaced(reader.commitments());
-    const verified = (height: bigint) => this.#setFinalized(height);
-    verified(verifiedHeight(node.chain, commitments));
+    const { height: verifiedHeight, commitments } = await sinceVerified(reader, node.chain);
+    this.#setFinalized(verifiedHeight);
+    const verified = (height: bigint, commitment: MinedCommitment) => {
+      this.#setFinalized(height);
+      // A first round over a long chain may be pruned while it goes on.
+      if (commitment.height <= this.#deepHeight(reader)) this.oldestNeeded = height;
+    };
     const last = commitments.at(-1);
     if (!last) return NO_COMMITMENT;
     const before = node.chain.head.number;
@@ -200,10 +221,6 @@ export class BitcoinFollower {
     return state === "off" ? undefined : reason;
   }
 }
-
-/** The height of the last block whose hash is in one of these commitments; 0 if there is none. */
-const verifiedHeight = ({ reader }: Chain, commitments: readonly MinedCommitment[]): bigint =>
-  commitments.findLast(({ batch }) => areEqual(reader.hashAt(batch.last) ?? EMPTY, batch.hash))?.batch.last ?? 0n;
 
 /** Whether to try again without a new block of Bitcoin. */
 const isTransient = (error: unknown): boolean =>

@@ -52,6 +52,8 @@ export interface NodeOptions extends DamageOptions, Pick<InitialSyncOptions, "ma
   readonly successor?: Address | undefined;
   /** How many of the newest blocks to keep. Default: all. */
   readonly retainedBlocks?: number | undefined;
+  /** Heights from which on blocks are kept in any case. Asked with each new block. */
+  readonly neededFrom?: (() => readonly bigint[]) | undefined;
   /** Whether to keep the states of all these blocks. Default: an archive stays one, so that none is lost by mistake. */
   readonly isArchive?: boolean | undefined;
   /** During a repair: what the node was before. */
@@ -74,7 +76,10 @@ export async function openNode(given: NodeOptions): Promise<MojaveNode> {
   const { dir, network, retainedBlocks, inherited = {}, onDamage, ignoreDamage, logger } = given;
   const options = { ...given, isArchive: given.isArchive ?? inherited.isArchive };
   await privateFolder(dir);
-  const keepFrom = retainedBlocks ? (head: bigint) => head - BigInt(retainedBlocks) + 1n : undefined;
+  const keepFrom = retainedBlocks
+    ? (head: bigint) =>
+        (given.neededFrom?.() ?? []).reduce((a, b) => (a < b ? a : b), head - BigInt(retainedBlocks) + 1n)
+    : undefined;
   const history = historyOf(options);
   const stores = await openStores({ dir, genesis: network.genesis, keepFrom, history, onDamage, ignoreDamage, logger });
   try {

@@ -1,8 +1,12 @@
 /** How far the sequencers have come, as a node that follows Bitcoin alone sees it. Signers act on this when they fail. */
-import { type Address, areEqual, type Chain, EMPTY } from "@coracle/evm";
+import type { Address } from "@coracle/evm";
 import type { KeyHistory } from "../leader/key-history.ts";
-import type { CommitmentReader, MinedCommitment, TransactionLocation } from "../settlement/reader.ts";
+import type { CommitmentReader, TransactionLocation } from "../settlement/reader.ts";
 import type { MinedTakeover } from "../settlement/takeover.ts";
+import type { Milestones } from "./verified-commitments.ts";
+
+/** How long sequencers may fail before signers name others, in confirmed blocks of Bitcoin. */
+export const SILENCE_BLOCKS = 144;
 
 export interface RollupProgress {
   /** The last confirmed block of Bitcoin that was read. */
@@ -26,27 +30,24 @@ export interface RollupProgress {
 /** Undefined until a commitment is verified. */
 export function rollupProgress(
   reader: CommitmentReader,
-  chain: Chain,
+  milestones: Milestones,
   forcedHeight: number | undefined,
 ): RollupProgress | undefined {
-  const commitments = reader.commitments();
-  const isValid = ({ batch }: MinedCommitment) => areEqual(chain.reader.hashAt(batch.last) ?? EMPTY, batch.hash);
-  // The sort is stable, so of those that end with the same block, the oldest comes first.
-  const newestFirst = commitments.toSorted((a, b) => Number(b.batch.last - a.batch.last));
-  const valid = newestFirst.find(isValid);
+  const { last } = milestones;
+  const valid = last && reader.commitmentAt(last.index);
   if (!valid) return undefined;
-  const { txid, height, hash, batch, sequencer: first, keyHistory } = valid;
+  const [{ txid, height, hash, block }, { sequencer: first, keyHistory }] = [last, valid];
   const takeover = reader.lastTakeover;
   const later = [...(keyHistory?.rotations ?? []), ...(takeover ? [takeover] : [])];
   return {
     bitcoinHeight: reader.lastBlock?.height ?? 0,
     accounts: [first, ...later.map(({ account }) => account)],
-    lastValid: { txid, height, hash, block: batch.last },
+    lastValid: { txid, height, hash, block },
     first,
     keyHistory,
     forcedHeight,
     takeover,
-    committedAt: (block) => commitments.find((each) => each.batch.last >= block && isValid(each))?.height,
-    committedBy: (limit) => newestFirst.find((each) => each.height <= limit && isValid(each))?.batch.last,
+    committedAt: (wanted) => milestones.firstWith(wanted)?.height,
+    committedBy: (limit) => milestones.lastBy(limit)?.block,
   };
 }

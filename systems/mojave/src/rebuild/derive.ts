@@ -35,12 +35,16 @@ export interface DeriveOptions {
   /** Called after each new block. */
   readonly added?: (data: BlockData) => void;
   /** Called once a commitment's last block has the committed hash. Until then, its blocks may be wrong. */
-  readonly verified?: (height: bigint) => void;
+  readonly verified?: (height: bigint, commitment: MinedCommitment) => void;
   readonly signal?: AbortSignal;
 }
 
+/** Oldest first. An array, or a view that reads each from the disk. */
+export type CommitmentList = Pick<readonly MinedCommitment[], "length" | "at">;
+
 /** Waits for the disk after this many blocks and transactions, or they would pile up in memory. */
 const FLUSH_AFTER = 2_000;
+const READS_PER_TURN = 256;
 
 /**
  * Adds the blocks of these commitments that the chain lacks. Resolves only if the chain then has the hashes on Bitcoin.
@@ -49,16 +53,19 @@ const FLUSH_AFTER = 2_000;
  * some, and with `invalid` if the data does not lead to the hash beside it. Rejects with `BlockRejectedError` if the
  * checker does not take a block, or no longer backs one. The blocks before the fault stay.
  */
-export async function derive(options: DeriveOptions, commitments: readonly MinedCommitment[]): Promise<void> {
+export async function derive(options: DeriveOptions, commitments: CommitmentList): Promise<void> {
   const { chain } = options.node;
-  const lastKnownIndex = commitments.findLastIndex(({ batch }) => batch.last <= chain.head.number);
-  const last = commitments[lastKnownIndex]?.batch;
+  let next = commitments.length;
+  for (; next > 0 && (commitments.at(next - 1) as MinedCommitment).batch.last > chain.head.number; next--)
+    if (next % READS_PER_TURN === 0) await setImmediate(undefined, { signal: options.signal });
+  const last = next > 0 ? commitments.at(next - 1)?.batch : undefined;
   if (last) requireHashAt(options.node, last.last, last.hash);
   await options.checker?.update();
-  const forcedIds = new ForcedIdIndex(options.bitcoin, commitments.slice(lastKnownIndex + 1));
-  for (const commitment of commitments.slice(lastKnownIndex + 1)) {
+  const forcedIds = new ForcedIdIndex(options.bitcoin, commitments, next);
+  for (; next < commitments.length; next++) {
+    const commitment = commitments.at(next) as MinedCommitment;
     await deriveSpan(options, commitment, forcedIds);
-    options.verified?.(commitment.batch.last);
+    options.verified?.(commitment.batch.last, commitment);
   }
   if (options.checker) await requireChecked(options.checker);
 }
@@ -73,20 +80,22 @@ async function requireChecked(checker: Checker): Promise<void> {
 /** The ids of forced transactions in commitments that are still to be executed. They are read only when needed. */
 class ForcedIdIndex {
   readonly #bitcoin: BlockSource;
-  readonly #unread: MinedCommitment[];
+  readonly #commitments: CommitmentList;
+  #next: number;
   readonly #found = new Set<string>();
 
-  constructor(bitcoin: BlockSource, commitments: readonly MinedCommitment[]) {
+  constructor(bitcoin: BlockSource, commitments: CommitmentList, first: number) {
     this.#bitcoin = bitcoin;
-    this.#unread = commitments.filter(({ parts }) => parts.length > 0).reverse();
+    this.#commitments = commitments;
+    this.#next = first;
   }
 
   readonly has = (forcedId: Bytes): boolean => this.#found.has(toHex(forcedId));
 
   async search(forcedId: Bytes, from: MinedCommitment): Promise<void> {
-    while (!this.has(forcedId) && this.#unread.length > 0) {
-      const next = this.#unread.pop() as MinedCommitment;
-      if (next.batch.last < from.batch.last) continue;
+    while (!this.has(forcedId) && this.#next < this.#commitments.length) {
+      const next = this.#commitments.at(this.#next++) as MinedCommitment;
+      if (next.parts.length === 0 || next.batch.last < from.batch.last) continue;
       for (const { extraData } of await decodePayload(await readPayload(this.#bitcoin, next)))
         this.#found.add(toHex(bitcoinReferenceOf({ number: 1n, extraData }).forcedId ?? EMPTY));
     }

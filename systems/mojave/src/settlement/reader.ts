@@ -28,7 +28,7 @@ import {
   type KeyHistory,
   successorsIn,
 } from "../leader/key-history.ts";
-import type { Journal } from "../records/journal.ts";
+import { Journal } from "../records/journal.ts";
 import { commitmentIn, type FoundCommitment, PROTOCOL_ID, spanOf } from "./commitment.ts";
 import { isSameOutpoint, type MinedTransaction } from "./ledger.ts";
 import { type PartialCommitment, withReveal } from "./progress.ts";
@@ -56,7 +56,7 @@ export interface RollupIdentity {
 }
 
 /** The script that took deposits before the block at this height. Undefined if the rollup has announced none. */
-export type VaultLookup = (height: number, commitments: readonly MinedCommitment[]) => Promise<Bytes | undefined>;
+export type VaultLookup = (height: number, commitments: Iterable<MinedCommitment>) => Promise<Bytes | undefined>;
 
 interface ChainedTransaction extends TransactionLocation {
   readonly commitment: FoundCommitment | undefined;
@@ -70,28 +70,24 @@ interface ChainedTransaction extends TransactionLocation {
   readonly wallet?: Bytes | undefined;
 }
 
-/** Keeps a few hundred bytes for each commitment, and none of the data. */
+/** Notes each transaction of the commitment chain in its journal, without the data. An index is a place in that journal. */
 export class CommitmentReader {
   readonly #bitcoin: BlockSource;
   readonly #rollup: RollupIdentity;
   readonly #fromHeight: number;
-  #locator: BlockLocator | undefined;
-  #transactions: ChainedTransaction[] = [];
-  readonly #journal: Journal<ChainedTransaction, BlockLocator> | undefined;
+  readonly #transactions: Journal<ChainedTransaction, BlockLocator>;
 
-  /** With a journal, it goes on where the last reader has stopped. */
+  /** With a stored journal, it goes on where the last reader has stopped. */
   constructor(
     bitcoin: BlockSource,
     rollup: RollupIdentity,
     fromHeight = 0,
-    journal?: Journal<ChainedTransaction, BlockLocator>,
+    journal = new Journal<ChainedTransaction, BlockLocator>(),
   ) {
     this.#bitcoin = bitcoin;
     this.#rollup = rollup;
     this.#fromHeight = fromHeight;
-    this.#journal = journal;
-    const saved = journal?.load();
-    if (saved) [this.#transactions, this.#locator] = [saved.entries, saved.position];
+    this.#transactions = journal;
   }
 
   /** A reader that skips all up to a known transaction of the commitment chain. That must be too deep for a reorg. */
@@ -107,68 +103,95 @@ export class CommitmentReader {
 
   /** The transaction whose first output the next one must spend. */
   get lastTxid(): string | undefined {
-    return this.#transactions.at(-1)?.txid;
+    return this.#transactions.last?.txid;
   }
 
   /** Reads up to Bitcoin's tip. After an error, the next call goes on from where this one was. */
   async update(): Promise<void> {
-    this.#locator ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, this.#locator)) {
+    const journal = this.#transactions;
+    journal.position ??= await startLocator(this.#bitcoin, this.#fromHeight);
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position)) {
       const [block] = blocks;
       // This may fail, so it comes before any change.
       const takeovers = block ? await this.#signedTakeovers(block) : [];
-      if (undoneAbove !== undefined)
-        this.#transactions = this.#transactions.filter(({ height }) => height <= undoneAbove);
+      if (undoneAbove !== undefined) journal.truncate(journal.countWhile(({ height }) => height <= undoneAbove));
       if (block) this.#scanBlock(block, takeovers);
-      this.#locator = locator;
-      this.#journal?.save(this.#transactions, locator);
+      journal.save(locator);
     }
   }
 
   /** The script that reveals have paid to after this many rotations. */
   walletAt(generation: number): Bytes | undefined {
-    return this.#transactions.findLast(({ wallet, keyHistory }) => wallet && generationOf(keyHistory) === generation)
-      ?.wallet;
+    for (let index = this.length - 1; index >= 0; index--) {
+      const { wallet, keyHistory } = this.#transactions.get(index) as ChainedTransaction;
+      if (wallet && generationOf(keyHistory) === generation) return wallet;
+    }
+    return undefined;
   }
 
   /** The last takeover that counts. */
   get lastTakeover(): MinedTakeover | undefined {
-    return this.#transactions.findLast(({ pendingTakeover }) => pendingTakeover)?.pendingTakeover;
+    const number = this.#transactions.last?.takeovers ?? 0;
+    if (number === 0) return undefined;
+    return this.#transactions.get(this.#transactions.countWhile(({ takeovers }) => takeovers < number))
+      ?.pendingTakeover;
   }
 
   /** The same, but only until the new sequencers have revealed anything. `keyHistory` lacks it until then. */
   get pendingTakeover(): MinedTakeover | undefined {
-    return this.#transactions.at(-1)?.pendingTakeover;
+    return this.#transactions.last?.pendingTakeover;
   }
 
   get lastBlock(): BlockRef | undefined {
-    return this.#locator?.[0];
+    return this.#transactions.position?.[0];
   }
 
   /** The rotations of the sequencers' key that any reveal on the commitment chain has published. */
   get keyHistory(): KeyHistory | undefined {
-    return this.#transactions.at(-1)?.keyHistory;
+    return this.#transactions.last?.keyHistory;
   }
 
-  /** All complete commitments, in Bitcoin's order. */
-  commitments(): readonly MinedCommitment[] {
-    const complete: MinedCommitment[] = [];
-    const reveals: TransactionLocation[] = [];
-    let upload: PartialCommitment | undefined;
-    for (const { commitment, txid, height, hash } of this.#transactions) {
-      if (!commitment) continue;
-      const mined = { txid, height, hash };
-      const next = withReveal(upload, commitment);
-      upload = next.upload;
-      reveals.push(mined);
-      const parts = reveals.slice(reveals.length - (commitment.span?.part?.count ?? 0));
-      if (next.isComplete) complete.push({ ...commitment, ...mined, parts });
+  /** The number of transactions on the commitment chain. */
+  get length(): number {
+    return this.#transactions.length;
+  }
+
+  locationAt(index: number): TransactionLocation | undefined {
+    const found = this.#transactions.get(index);
+    return found && locationOf(found);
+  }
+
+  /** The commitment that this transaction completes, if any. */
+  commitmentAt(index: number): MinedCommitment | undefined {
+    const last = this.#transactions.get(index);
+    if (!last?.commitment) return undefined;
+    const part = last.commitment.span?.part;
+    if (part && part.index + 1 < part.count) return undefined;
+    const reveals = [last];
+    for (let earlier = index - 1; earlier >= 0 && reveals.length < (part?.count ?? 0); earlier--) {
+      const transaction = this.#transactions.get(earlier) as ChainedTransaction;
+      if (transaction.commitment) reveals.unshift(transaction);
     }
-    return complete;
+    let state = { isComplete: false, upload: undefined as PartialCommitment | undefined };
+    for (const { commitment } of reveals) state = withReveal(state.upload, commitment as FoundCommitment);
+    const parts = part ? reveals.map(locationOf) : [];
+    return state.isComplete ? { ...last.commitment, ...locationOf(last), parts } : undefined;
+  }
+
+  /** All complete commitments, in Bitcoin's order. For commands: a server must not hold them all. */
+  commitments(): readonly MinedCommitment[] {
+    return [...this.#eachCommitment()];
+  }
+
+  *#eachCommitment(): Generator<MinedCommitment> {
+    for (let index = 0; index < this.length; index++) {
+      const commitment = this.commitmentAt(index);
+      if (commitment) yield commitment;
+    }
   }
 
   get #firstAccount(): Address | undefined {
-    return this.#rollup.sequencer ?? this.#transactions[0]?.commitment?.sequencer;
+    return this.#rollup.sequencer ?? this.#transactions.get(0)?.commitment?.sequencer;
   }
 
   /** The block's takeovers that this rollup's vault has signed. */
@@ -176,7 +199,7 @@ export class CommitmentReader {
     const first = this.#firstAccount;
     const found = takeoversIn(block, this.#rollup.chainId).filter((each) => first && areEqual(each.first, first));
     if (found.length === 0) return found;
-    const vaultScript = await this.#rollup.vaultBefore?.(block.height, this.commitments());
+    const vaultScript = await this.#rollup.vaultBefore?.(block.height, this.#eachCommitment());
     return found.filter((each) => takesOver(each, { first, vaultScript, lastNumber: 0 }));
   }
 
@@ -184,7 +207,7 @@ export class CommitmentReader {
     const { lastTxid } = this;
     if (takeovers.length === 0 && !containsBytes(block, lastTxid ? wireTxid(lastTxid) : PROTOCOL_ID)) return;
     for (const transaction of eachTransaction(block)) {
-      const [last, takeover] = [this.#transactions.at(-1), takeovers.find(({ txid }) => txid === transaction.id)];
+      const [last, takeover] = [this.#transactions.last, takeovers.find(({ txid }) => txid === transaction.id)];
       if (last && takeover && takeover.number > last.takeovers)
         this.#transactions.push({
           ...{ txid: takeover.txid, height: block.height, hash: block.hash, commitment: undefined },
@@ -195,7 +218,7 @@ export class CommitmentReader {
   }
 
   #extend({ id: txid, inputs: [input], outputs: [output] }: BitcoinTransaction, { height, hash }: BlockRef): void {
-    const last = this.#transactions.at(-1);
+    const last = this.#transactions.last;
     if (!input || (last && !isSameOutpoint(input, { txid: last.txid, index: 0 }))) return;
     if (!last && txid !== (this.#rollup.firstReveal ?? txid)) return;
     const found = commitmentIn(input.witness);
@@ -212,7 +235,7 @@ export class CommitmentReader {
 
   /** After a takeover, its account chooses which earlier rotations to keep: a thief may have added some. */
   #mayCommit(keyHistory: KeyHistory | undefined): boolean {
-    const { takeovers = 0, pendingTakeover, keyHistory: known } = this.#transactions.at(-1) ?? {};
+    const { takeovers = 0, pendingTakeover, keyHistory: known } = this.#transactions.last ?? {};
     const claimed = successorsIn(keyHistory).at(-1);
     if (pendingTakeover) return isSameSuccessor(pendingTakeover, claimed);
     if (!extendsHistory(keyHistory, known)) return false;
@@ -228,6 +251,8 @@ export class CommitmentReader {
     return span !== undefined && areEqual(span.parentHash, this.#rollup.genesisHash ?? EMPTY);
   }
 }
+
+const locationOf = ({ txid, height, hash }: TransactionLocation): TransactionLocation => ({ txid, height, hash });
 
 function withoutData(commitment: FoundCommitment): FoundCommitment {
   const { span } = commitment;

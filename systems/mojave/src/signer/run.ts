@@ -108,6 +108,7 @@ async function signerOf(member: string, settings: SignerSettings, key: SignerKey
     successor: successorAccount(settings),
     bitcoin: connectBitcoin(address),
     confirmations: settings["bitcoin.confirmations"],
+    retainedBlocks: settings.minRetainBlocks,
     maxFeeRate: settings["bitcoin.maxFeeRate"],
     approvedRefund: (id) => approvedRefund(dir, id),
     approvedRefundIds: () => approvedRefundIds(dir),

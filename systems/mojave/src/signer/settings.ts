@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT } from "../bitcoin/access.ts";
-import { defaultDir, HEALTH_OPTIONS, LOG_LEVEL, NETWORK, NO_DAEMON } from "../options/common.ts";
+import { defaultDir, HEALTH_OPTIONS, LOG_LEVEL, MIN_RETAIN_BLOCKS, NETWORK, NO_DAEMON } from "../options/common.ts";
 import { CUSTODY } from "../options/custody.ts";
 import { ADDRESS, PORT } from "../options/table.ts";
 
@@ -19,6 +19,7 @@ export const SIGNER_OPTIONS = {
     help: "folder for the chain, which can be derived again",
     default: defaultDir("signer"),
   }),
+  ...MIN_RETAIN_BLOCKS,
   ...NETWORK,
   ...CUSTODY,
   "sequencer.address": setting.string({

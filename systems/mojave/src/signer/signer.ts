@@ -51,6 +51,8 @@ export interface SignerOptions
   readonly maxFeeRate: number;
   /** Whether test coins may be withdrawn on the main network too. */
   readonly allowsUnbacked: boolean;
+  /** How many of the newest blocks to keep at least. Default: all. */
+  readonly retainedBlocks?: number | undefined;
   readonly logger: Logger;
 }
 
@@ -197,6 +199,9 @@ export class Signer {
         network,
         sealer,
         bootnodes: [],
+        retainedBlocks: this.#options.retainedBlocks,
+        // The journal of transfers has all that is needed of the blocks that it has read.
+        neededFrom: (): readonly bigint[] => [follower.oldestNeeded, rollup.journal.position?.[0] ?? 0n],
         fromBitcoin: (node, records) => {
           this.#follower = new BitcoinFollower({ ...following, node, records });
           return this.#follower;
@@ -220,19 +225,23 @@ export class Signer {
       custody.fromHeight,
       new Journal(records, "vault", vaultSettings),
     );
+    const rollup = settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", []));
+    const yieldNow = () => setImmediate(undefined, { signal });
     const cosigner = new Cosigner({
       ...{ key: key.privateKey, custody, chain, maxFeeRate, allowsUnbacked },
       bitcoin: blocks,
       reader,
       approvedRefund: this.#options.approvedRefund,
-      rollup: settledTransfers(derived, () => follower.payableHeight, new Journal(records, "transfers", [])),
+      rollup,
       feeLimitBlocks: this.#options.feeLimitBlocks,
       committedBy: (height) => follower.progress?.committedBy(height),
-      yieldNow: () => setImmediate(undefined, { signal }),
+      yieldNow,
     });
     this.#cosigner = cosigner;
     this.#exitContext = { ...this.#options, bitcoin, cosigner, follower, chain: derived };
-    await Promise.all([node.run(signal), this.#follow(cosigner, signal), guard.watch(() => !this.lag, signal)]);
+    const readChains = () => reader.update().then(() => rollup.update(yieldNow));
+    const reading = this.#follow(cosigner, readChains, signal);
+    await Promise.all([node.run(signal), reading, guard.watch(() => !this.lag, signal)]);
   }
 
   /** The name of the node's chain, on which the vault's addresses depend. Undefined if the signal aborts first. */
@@ -246,15 +255,23 @@ export class Signer {
     return undefined;
   }
 
-  async #follow(cosigner: Cosigner, signal: AbortSignal): Promise<void> {
+  async #follow(cosigner: Cosigner, readChains: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const { pollMs = POLL_MS } = this.#options;
     const read = async () => {
+      // Without the rollup's blocks, every deposit and payout of the past would be open in the ledger.
+      if (!this.#follower?.hasRead) {
+        await readChains();
+        this.#failure = this.#follower?.lag ?? READING_BITCOIN;
+        return;
+      }
       await cosigner.update();
       this.#vault = vaultOf(cosigner);
       this.#unpaidBlock = oldestUnpaidBlock(cosigner.view);
       this.#failure = undefined;
     };
     this.#read = () => this.#attempt(read, signal);
-    for (; !signal.aborted; await pause(this.#options.pollMs ?? POLL_MS, signal)) await this.#serially(this.#read);
+    const pauseMs = () => (this.#vault ? pollMs : Math.min(pollMs, FIRST_POLL_MS));
+    for (; !signal.aborted; await pause(pauseMs(), signal)) await this.#serially(this.#read);
   }
 
   /** Resolves with undefined after a failure that may pass, which the status then shows. */

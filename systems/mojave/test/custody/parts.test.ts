@@ -127,10 +127,11 @@ describe("collecting signatures", () => {
 
 it("spending a UTXO left at the sequencers' old address neither changes the bridge's address nor completes a withdrawal", () => {
   const state = new VaultState(own.script);
+  const spendings = [];
   const take = (from: string | undefined, scripts: Uint8Array[], first = 0n) => {
     const outputs = scripts.map((script) => ({ script, value: 50_000n }));
     const transaction = withoutSignatures({ coins: [coin(from)], outputs, tag: { first, detail: 0 } });
-    state.applyTransaction(transaction, 1);
+    state.applyTransaction(transaction, 1, { onDeposit: () => undefined, onSpend: (spend) => spendings.push(spend) });
     return transaction.id;
   };
   const id = take(undefined, [own.script, own.script, own.script]);
@@ -138,6 +139,7 @@ it("spending a UTXO left at the sequencers' old address neither changes the brid
   const other = vaultOf(`1:${d}`).script;
   take(`${id}:1`, [other], VAULT_MOVE);
   take(`${id}:2`, [other]);
-  expect(state).toMatchObject({ scripts: [own.script, vault.script], head, spendings: [] });
+  expect(state).toMatchObject({ scripts: [own.script, vault.script], head });
+  expect(spendings).toEqual([]);
   expect([...state.coins.keys()]).toEqual([head]);
 });

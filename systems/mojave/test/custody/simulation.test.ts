@@ -28,7 +28,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
     ["forgets which withdrawals are paid", "custody/liabilities", "due.delete(number);\n    sum", "sum", 13],
-    ["treats every mint as backed", "custody/liabilities", "addToCount(origin, to, gwei, -1) < 0", "false"],
+    ["treats every mint as backed", "custody/liabilities", "gwei === 0n || isDonation(to)", "true"],
     ["signs despite a shortfall", "custody/decide", "liabilities.owed > sumOf(coins)", "false"],
     ["signs for any fee", "custody/decide", "proposal.feeRate > maxFeeRate", "false", 5],
     [

@@ -21,7 +21,7 @@ it("every payment to the bridge is credited or refunded once, at its own cost", 
 describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge that", () => {
   // The number is the seed at which to begin, since few show some of the faults.
   it.each<[string, string, string, string, number]>([
-    ["forgets which deposits are refunded", "custody/liabilities", "unnamed.delete(id);", ";", 2],
+    ["forgets which deposits are refunded", "custody/liabilities", "ledger.unnamed.delete(id);", ";", 2],
     ["sweeps coins of the reserves", "custody/decide-sweep", "state.coins.has(outpoint)", "false", 1],
     ["forwards anew after a deep reorg", "bridge/sweeper", "if (undone)", "if (false)", 27],
     ["keeps refunds that a reorg has undone", "bridge/connect-block", "undoRefunds(draft, height);", ";", 45],

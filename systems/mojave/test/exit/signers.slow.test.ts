@@ -14,6 +14,7 @@ import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";
 import { requestTakeover } from "../../src/exit/takeover.ts";
 import { OVERDUE_BLOCKS } from "../../src/fees/wait.ts";
 import { forcedScript } from "../../src/forced/envelope.ts";
+import { openStores } from "../../src/integrity/stores.ts";
 import { ruleChangeData } from "../../src/leader/epoch.ts";
 import { withTakeover } from "../../src/leader/key-history.ts";
 import { sealingOf } from "../../src/leader/rotation.ts";
@@ -24,6 +25,7 @@ import { NodeGuard } from "../../src/node/guard.ts";
 import { missedTakeover, rememberKeyHistory, requireSealer } from "../../src/node/sealers.ts";
 import { rebuild } from "../../src/rebuild/backup.ts";
 import { activationPieces } from "../../src/records/activation.ts";
+import { firstHeight } from "../../src/records/first-height.ts";
 import { encodeMint, origins, unusedMintNumber } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { ruleChangeDue } from "../../src/rules/request.ts";
@@ -74,11 +76,12 @@ async function start(network = WITH_RULES, home = HOME.address) {
   };
   await withdraw();
   const dirs = [tempDir(onTestFinished), tempDir(onTestFinished)];
-  const startSigner = async (index: number, custody = VAULT.custody) => {
+  const startSigner = async (index: number, custody = VAULT.custody, retainedBlocks?: number) => {
     const guard = await NodeGuard.create({ member: "signer", dir: dirs[index], logger: silentLogger });
     const signer = new Signer({
       ...{ guard, network, bitcoin, custody, key: VAULT.keys[index], successor: addressOfKey(NEW_KEY) },
       ...{ confirmations: 1, maxFeeRate: 200, feeLimitBlocks: FEE_LIMIT_BLOCKS, pollMs: 25, logger: silentLogger },
+      retainedBlocks,
       approvedRefundIds: () => approvedRefundIds(dirs[index]),
     } as never);
     const stopping = new AbortController();
@@ -137,6 +140,25 @@ it("a restart reads only new blocks, each once, also after a reorg and with a fu
   const { service } = await startSigner(0, VAULT.custody + HOME.custody.slice(1));
   expect(await service.planPayout()).toMatchObject({ numbers: [0, 1] });
   expect(fetched).toHaveBeenCalledTimes(3);
+});
+
+it("a signer prunes only what was committed long ago, and still owes the withdrawals in it", async () => {
+  const { bitcoin, dirs, rollup, signers, withdraw, startSigner } = await start();
+  for (const { stop } of signers) await stop();
+  rollup.mine({ count: 8 });
+  await withdraw();
+  bitcoin.mine(2 * SILENCE_BLOCKS);
+  const { signer, stop } = await startSigner(0, VAULT.custody, 2);
+  rollup.mine({ count: 4 });
+  await withdraw();
+  await until(() => signer.status().height === 15);
+  await stop();
+  const stores = await openStores({ dir: dirs[0], genesis: WITH_RULES.genesis, logger: silentLogger });
+  expect(firstHeight(stores.chain)).toBe(10n);
+  await stores.close();
+  const restarted = await startSigner(0, VAULT.custody, 2);
+  expect(await restarted.service.planPayout()).toMatchObject({ numbers: [0, 1, 2] });
+  expect(restarted.signer.status()).toMatchObject({ lastCommitment: { blocksUntilTakeover: 0 } });
 });
 
 it("sequencers that commit but censor can't hold up what was settled before, and lose the rollup", async () => {

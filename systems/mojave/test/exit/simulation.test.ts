@@ -107,8 +107,9 @@ async function simulate(seed: number): Promise<number> {
     const lost = [...sent].filter(([, what]) => "takeover" in what && random.chance(0.5)).map(([id]) => id);
     if (random.chance(0.2)) bitcoin.reorganise(random.pick([1, 2, 3]), lost);
     else bitcoin.mine();
-    if (random.chance(0.05)) disk.replace([]);
-    if (random.chance(0.4)) reader = start();
+    const isDiskLost = random.chance(0.05);
+    if (isDiskLost) disk.replace([]);
+    if (random.chance(0.4) || isDiskLost) reader = start();
     await reader.update();
     await readToTip({ store, activation, bitcoin, chainId, yieldNow: async () => undefined }, () => undefined);
     model = await modelOf(bitcoin, sent);

@@ -12,6 +12,7 @@ import { withoutSignatures } from "../../../src/bridge/wallet.ts";
 import { Cosigner } from "../../../src/custody/cosigner.ts";
 import type { SettledTransfers } from "../../../src/custody/transfers.ts";
 import { MojaveError } from "../../../src/errors.ts";
+import { Journal } from "../../../src/records/journal.ts";
 import { MAX_INPUTS, type Network } from "./bitcoin.ts";
 import type { RollupModel } from "./rollup.ts";
 
@@ -137,22 +138,35 @@ export class Signers {
       bitcoin: confirmed(node, confirmations),
       approvedRefund: async (id) => this.approvals.get(id),
       rollup: transfersOf(() => rollup.at(rollup.settled)),
+      entriesPerStep: 2,
       scriptOf: (address) => (address.startsWith("0x") ? fromHex(address) : undefined),
       yieldNow: async () => undefined,
     });
   }
 }
 
-/** `settled` returns the chain up to its last confirmed commitment. */
+/** `settled` returns the chain up to its last confirmed commitment. Whatever is new at an update becomes one block. */
 export function transfersOf(settled: () => ReturnType<RollupModel["at"]>): SettledTransfers {
-  const transfers = {
-    ...({ mints: [], withdrawals: [] } as Pick<SettledTransfers, "mints" | "withdrawals">),
-    version: 0,
+  const journal: SettledTransfers["journal"] = new Journal();
+  let known: Pick<RollupModel, "mints" | "withdrawals"> = { mints: [], withdrawals: [] };
+  const begins = (list: readonly unknown[], start: readonly unknown[]) => start.every((each, at) => each === list[at]);
+  return {
+    journal,
+    get count() {
+      return journal.length;
+    },
     async update() {
-      const { mints = [], withdrawals = [] } = settled() ?? {};
-      Object.assign(transfers, { withdrawals, version: transfers.version + 1 });
-      Object.assign(transfers, { mints: mints.map((mint, number) => ({ ...mint, number: BigInt(number) })) });
+      const { height = 0n, mints = [], withdrawals = [] } = settled() ?? {};
+      if (!begins(mints, known.mints) || !begins(withdrawals, known.withdrawals)) {
+        journal.truncate(0);
+        known = { mints: [], withdrawals: [] };
+      }
+      journal.push({
+        height,
+        mints: mints.map((mint, number) => ({ ...mint, number: BigInt(number) })).slice(known.mints.length),
+        withdrawals: withdrawals.slice(known.withdrawals.length),
+      });
+      known = { mints, withdrawals };
     },
   };
-  return transfers;
 }
