@@ -1,7 +1,7 @@
 /**
  * Measures kvstore's data file without a server: small commits around a mass deletion, and compactions at two sizes.
  *
- *     npm run bench -- kvstore-space [--keys 250000] [--gigabytes 0.5,5]
+ *     npm run bench -- kvstore-space [--keys 250000] [--gigabytes 0.5,5] [--bytes 4000]
  *
  * It reads /proc, so it needs Linux.
  */
@@ -16,9 +16,9 @@ import { storedValue } from "../systems/kvstore/dist/store/value.js";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, fixed, mib, type Row, table } from "./harness/report.ts";
 
-const { keys, gigabytes } = parseOptions({ keys: 250_000, gigabytes: [0.5, 5] });
+const { keys, gigabytes, bytes: valueBytes } = parseOptions({ keys: 250_000, gigabytes: [0.5, 5], bytes: 4000 });
 const SMALL_VALUE = storedValue(Buffer.alloc(400, "v"));
-const LARGE_VALUE = storedValue(Buffer.alloc(1000, "v"));
+const LOADED_BATCH = 4096;
 const BATCH = 16_384;
 const COMMITS = 100;
 
@@ -38,8 +38,10 @@ async function withLoadedStore<T>(count: number, value: Buffer, use: (store: Sto
   const dir = mkdtempSync(join(tmpdir(), "kvstore-space-"));
   try {
     const store = await openStore({ dir });
-    for (let from = 0; from < count; from += BATCH)
-      await commit(store, Math.min(BATCH, count - from), (index) => operation("put", keyOf(from + index), value));
+    for (let from = 0; from < count; from += LOADED_BATCH)
+      await commit(store, Math.min(LOADED_BATCH, count - from), (index) =>
+        operation("put", keyOf(from + index), value),
+      );
     return await use(store).finally(() => store.close());
   } finally {
     rmSync(dir, { recursive: true });
@@ -72,22 +74,30 @@ async function compaction(store: Store): Promise<Row> {
   const onProgress = (): void => {
     peakKib = Math.max(peakKib, procValue("status", "RssAnon"));
   };
-  const startedAt = performance.now();
+  const [startedAt, cpu] = [performance.now(), process.cpuUsage()];
   delays.enable();
   const { afterBytes } = await store.compact({ disk: { freeBytes: Infinity, fits: () => true }, onProgress });
   delays.disable();
   const seconds = (performance.now() - startedAt) / 1000;
-  return [mib(afterBytes), fixed(seconds, 1), mib(startKib * 1024), mib(peakKib * 1024), fixed(delays.max / 1e6)];
+  const { user, system } = process.cpuUsage(cpu);
+  const times = [fixed(seconds, 1), fixed((user + system) / 1e6, 1)];
+  return [mib(afterBytes), ...times, mib(startKib * 1024), mib(peakKib * 1024), fixed(delays.max / 1e6)];
 }
 
 await benchmark(async () => {
   const commits = await withLoadedStore(keys, SMALL_VALUE, aroundDeletion);
   const compactions: Row[] = [];
-  for (const size of gigabytes) compactions.push(await withLoadedStore(size * 1e6, LARGE_VALUE, compaction));
+  for (const size of gigabytes) {
+    const count = Math.round((size * 1e9) / valueBytes);
+    compactions.push(await withLoadedStore(count, storedValue(Buffer.alloc(valueBytes, "v")), compaction));
+  }
   return [
     `${fixed(keys)} keys of 400 bytes, of which a scattered half is deleted. Each row is the mean of ${COMMITS} commits of ten keys.`,
     table(["small commits", "CPU ms", "KiB written"], commits),
-    "Compactions of keys with 1,000 bytes. The memory is without the pages that cache the file.",
-    table(["new file", "seconds", "memory before", "peak memory", "longest stall of the main thread, ms"], compactions),
+    `Compactions of keys with ${fixed(valueBytes)} bytes. The memory is without the pages that cache the file.`,
+    table(
+      ["new file", "seconds", "CPU seconds", "memory before", "peak memory", "longest stall of the main thread, ms"],
+      compactions,
+    ),
   ];
 });
