@@ -194,6 +194,9 @@ export class RecordKeeper {
       const history = { id: randomBytes(6).toString("hex"), origin, location, nowMs: this.#clock.wallMs() };
       return beginHistory({ ...disk, position: await settled() }, record, history);
     };
+    const kept = record?.holds.filter((name) => !disk.released?.includes(name)) ?? [];
+    if (record && this.#state === "open" && kept.length < record.holds.length)
+      return { ...record, holds: [...new Set([...kept, ...(disk.holds ?? [])])] };
     const decision = decide(disk, record, location);
     if (decision.kind === "begin" || !record)
       return isLast ? undefined : begin(decision.kind === "begin" ? decision.origin : "first-start");

@@ -6,6 +6,8 @@ export interface DiskState extends Pick<StoreState, "position" | "holds"> {
   readonly store: string;
   /** Whether the disk is as at a first start. Default: if its position is 0 and it holds nothing. */
   readonly isEmpty?: boolean | undefined;
+  /** What this member has held since its start, and given up on purpose. */
+  readonly released?: readonly string[] | undefined;
   /** For a store that gets another id when it is restored: whether a restore has filled this one. */
   readonly isRestored?: boolean | undefined;
   /** For a store that keeps its id: when this disk was last restored, in milliseconds since 1970. */

@@ -233,3 +233,11 @@ test("a member that stops writes nothing into the ConfigMap of the next installa
   await member.keeper.finish();
   expect(cluster.object.data).toEqual({});
 });
+
+test("what a member gives up on purpose is not missed at its next start, but what it loses is", async () => {
+  const cluster = new Cluster();
+  const member = await cluster.start(at(0, { holds: ["taken back", "lost"] }));
+  member.disk = at(0, { holds: [], released: ["taken back"] });
+  await cluster.pass(1, member);
+  expect((await cluster.start(EMPTY)).keeper.missing()?.reason).toBe("its volume lacks lost");
+});

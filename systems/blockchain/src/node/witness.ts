@@ -49,7 +49,8 @@ export function witnessedChain(
 export function witnessedWallets(pod: string, walletFile: string, isOpen: () => boolean): WitnessedData {
   const dir = notesDirOf(walletFile);
   const facts = { store: "wallets", position: 0, isEmpty: !existsSync(dir), restoredAtMs: restoredAtMsIn(dir) };
-  let last = { version: "", holds: [] as readonly string[] };
+  let last = { version: "", wallets: [] as readonly WalletRecord[], holds: [] as readonly string[] };
+  let released: readonly string[] = [];
   return {
     record: `keys.${pod}`,
     isOnlyCopy: true,
@@ -59,9 +60,13 @@ export function witnessedWallets(pod: string, walletFile: string, isOpen: () => 
       try {
         const info = statSync(walletFile, { throwIfNoEntry: false });
         const version = info ? `${info.ino}/${info.mtimeMs}/${info.size}` : "";
-        if (version !== last.version)
-          last = { version, holds: info ? namesOf(decodeWallets(readFileSync(walletFile, "utf8")).wallets) : [] };
-        return { ...facts, holds: last.holds };
+        if (version !== last.version) {
+          const { wallets } = info ? decodeWallets(readFileSync(walletFile, "utf8")) : { wallets: [] };
+          const holds = namesOf(wallets);
+          released = [...released, ...revocableNames(last.wallets, wallets)].filter((name) => !holds.includes(name));
+          last = { version, wallets, holds };
+        }
+        return { ...facts, holds: last.holds, released };
       } catch {
         // The scrubber reports the damage, and writes the file anew.
         return undefined;
@@ -79,3 +84,7 @@ function namesOf(wallets: readonly WalletRecord[]): readonly string[] {
     .flatMap(({ accounts, descriptors }) => accounts?.["84"] ?? descriptors?.[0]?.descriptor ?? [])
     .map((key) => `wallet ${createHash("sha256").update(key).digest("hex").slice(0, 8)}`);
 }
+
+/** A blank wallet is named by its first descriptor. An import that fails takes that back, and leaves the wallet. */
+const revocableNames = (before: readonly WalletRecord[], now: readonly WalletRecord[]): readonly string[] =>
+  namesOf(before.filter(({ name, accounts }) => !accounts && now.some((each) => each.name === name && !each.accounts)));
