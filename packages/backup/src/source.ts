@@ -132,6 +132,8 @@ export interface RebuildTarget {
 export interface FirstLoad {
   /** Rejects if the store can't tell yet. */
   isAwaited(signal: AbortSignal): Promise<boolean>;
+  /** For a store that also waits after the loss of its disks: whether its witness knows of data. Rejects like `isAwaited`. */
+  hasLostData?(signal: AbortSignal): Promise<boolean>;
   /** Loads a rebuilt backup, and resolves with a summary. It can be repeated, and never replaces clients' data. */
   load(context: RecoveryContext, folder: string): Promise<string>;
 }

@@ -27,9 +27,10 @@ export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, opti
       if (!isAwaited) return;
       // Asking is cheap, but each further attempt downloads the backup.
       retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+      const wanted = (await store.hasLostData?.(signal)) ? ownNewest(options) : options;
       await using context = await openScratch(options);
-      context.log(`The store waits for a backup. Reading ${options.destination.url}`);
-      const fetched = await fetchBackup(system, { ...options, folder: context.scratch });
+      context.log(`The store waits for a backup. Reading ${wanted.destination.url}`);
+      const fetched = await fetchBackup(system, { ...wanted, folder: context.scratch });
       context.log(fetched.text);
       context.log(await store.load(context, context.scratch));
       await recordLineage(system, options, fetched);
@@ -40,6 +41,14 @@ export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, opti
     await pause(retryMs, signal);
   }
 }
+
+/** The backup that a store began with lacks all that it has been given since. */
+const ownNewest = (options: FirstLoadOptions): FirstLoadOptions => ({
+  ...options,
+  destination: options.recordIn ?? options.destination,
+  store: undefined,
+  toTimeMs: undefined,
+});
 
 /** Runs until abort, for a store that loses its volumes and begins anew while the agent goes on. */
 export async function keepLoadingIfAwaited(

@@ -3,8 +3,9 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BackupError } from "@coracle/backup";
 import type { BackupSystem } from "@coracle/backup/archive";
+import { WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
 import { checkFile, summaryOf } from "../cli/backup-file.ts";
-import { requestJson } from "../cli/client.ts";
+import { requestJson, type Target } from "../cli/client.ts";
 import { type RestoreResult, restore } from "../cli/restore.ts";
 import type { LogEnd } from "../http/log-messages.ts";
 import { backupOf } from "../kv/backup.ts";
@@ -54,6 +55,14 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
         signal,
       );
       return end.revision === FIRST_REVISION;
+    },
+    async hasLostData(signal) {
+      using members = new Members(env);
+      const ask = (target: Target) => requestJson<WitnessReport>(target, { path: WITNESS_PATH });
+      const [missing] = (await members.ask(ask, signal)).missing;
+      if (missing && missing.consent === undefined)
+        throw new BackupError("unavailable", `A member can't tell whether the store is new: ${missing.reason}.`);
+      return missing !== undefined;
     },
     async load(context, folder) {
       if (!(await this.isAwaited(context.signal))) return "The store was written to, so the backup was not loaded.";
