@@ -2,8 +2,8 @@
 import { nameOf, resources } from "@coracle/kube";
 import type { Lease } from "kubernetes-types/coordination/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
-import { leasesOf, namespaceOf, type SystemDeployment } from "./deployment.ts";
-import { type ClusterRef, kubectlCommand } from "./hints.ts";
+import { leasesOf, namespaceOf, refOf, type SystemDeployment } from "./deployment.ts";
+import { type ClusterRef, kubectlCommand, targetFlags } from "./hints.ts";
 import { readManifests } from "./manifests.ts";
 import { isClaimOf } from "./namespaces/installed.ts";
 import { ignoring } from "./objects.ts";
@@ -47,7 +47,7 @@ export async function staleLeaseWarnings(
   const kubectl = `${kubectlCommand(clusterRef)} delete -n ${namespace}`;
   return [
     `The Lease ${nameOf(stale)} has outlived its PVCs: the members wait for data that was on earlier volumes.`,
-    `Bring those volumes back, or restore a backup: coracle restore ${deployment.system.name} --from BACKUP`,
+    `Bring those volumes back, or restore a backup: coracle restore ${deployment.system.name}${targetFlags(refOf(clusterRef, deployment))}`,
     `To start empty instead: ${kubectl} lease ${leases.map(nameOf).join(" ")} && ${kubectl} pod ${pods.map(nameOf).join(" ")}`,
   ];
 }

@@ -158,7 +158,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
       ...metricWarnings,
       ...witnessWarnings(witnesses),
       ...spreadWarnings,
-      ...(hasLeader === false ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
+      ...(hasLeader === false && !dataLoss ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
       ...(await unusedClaimWarnings(deployment)),
     ],
   };

@@ -72,6 +72,7 @@ export function dataLossOf(
   commands: Commands,
 ): DataLoss | undefined {
   const [{ kubectl }, restore] = [commands, restoreCommand(commands)];
+  if (members.some(({ lease }) => lease !== undefined)) return lossOfShards(members, { kubectl, restore });
   const isLost = ({ record, isOnlyCopy, consent }: MissingData): boolean =>
     consent !== undefined &&
     (isOnlyCopy || (!isAnyReady && members.every(({ missing }) => missing.some((each) => each.record === record))));
@@ -86,6 +87,29 @@ export function dataLossOf(
     members: names,
     restore: isOwnDataOnly ? names.map((name) => `${restore} --only ${name}`).join(" && ") : restore,
     accept: `${kubectl} annotate --overwrite configmap ${first.configMap} ${consents}`,
+  };
+}
+
+/** A member with a Lease reports a loss only while it has no primary with the data, so no readiness needs to be asked. */
+function lossOfShards(members: readonly MemberWitness[], { kubectl, restore }: Commands): DataLoss | undefined {
+  const leases = [...new Set(members.map(({ lease }) => lease))];
+  const lost = leases
+    .map((name) => members.filter(({ lease }) => lease === name))
+    .filter((shard) => shard.every(({ missing }) => missing.some(({ consent }) => consent !== undefined)));
+  if (lost.length === 0) return undefined;
+  const namesIn = (shard: readonly MemberWitness[]) => shard.map(({ member }) => member);
+  const accept = (shard: readonly MemberWitness[]): string => {
+    const missing = shard.flatMap((each) => each.missing);
+    // Members that have some of the data go on with that. Only if none has any do they begin anew.
+    const chosen = missing.find(({ needsRestart }) => !needsRestart) ?? missing[0];
+    const annotate = `${kubectl} annotate --overwrite lease ${shard[0]?.lease} ${chosen?.consent}`;
+    return chosen?.needsRestart ? `${annotate} && ${kubectl} delete pod ${namesIn(shard).join(" ")}` : annotate;
+  };
+  const ofShards = lost.map(([first]) => `${restore} --shard ${first?.shard}`);
+  return {
+    members: lost.flatMap(namesIn),
+    restore: lost.length === leases.length ? restore : ofShards.join(" && "),
+    accept: lost.map(accept).join(" && "),
   };
 }
 

@@ -38,3 +38,23 @@ test("lost wallets are restored without the chain, and their consent does not co
     accept: "kubectl -n shop annotate --overwrite configmap witness a/keys.miner-0=2",
   });
 });
+
+const emptied = { record: "", reason: "", isOnlyCopy: false, consent: "in-sync-", needsRestart: true };
+const old = { record: "", reason: "", isOnlyCopy: false, consent: "without=a" };
+const shard = (number, ...lists) =>
+  lists.map((missing, n) => ({ member: `kv-${number}-${n}`, lease: `lease-${number}`, shard: number, missing }));
+
+test("a shard whose members are all empty is restored alone, and begins anew only after a restart", () => {
+  expect(dataLossOf([...shard(0, [], [emptied]), ...shard(1, [emptied], [emptied])], true, commands)).toEqual({
+    members: ["kv-1-0", "kv-1-1"],
+    restore: "coracle restore blockchain --shard 1",
+    accept: "kubectl -n shop annotate --overwrite lease lease-1 in-sync- && kubectl -n shop delete pod kv-1-0 kv-1-1",
+  });
+});
+
+test("if one member has old data, accepting the loss goes on with that", () => {
+  expect(dataLossOf(shard(0, [emptied], [old]), false, commands)).toMatchObject({
+    restore: "coracle restore blockchain",
+    accept: "kubectl -n shop annotate --overwrite lease lease-0 without=a",
+  });
+});

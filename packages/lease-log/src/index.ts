@@ -25,7 +25,13 @@ export type {
   MemberLog,
   MemberOptions,
 } from "./guard-types.ts";
-export { annotationsToStartEmpty, dataIdIn, inSyncOf, MIN_IN_SYNC_ANNOTATION } from "./inspect.ts";
+export {
+annotationsToRecordCommit, annotationsToStartEmpty,
+  annotationsToWriteOff,
+  dataIdIn,
+  inSyncOf,
+  MIN_IN_SYNC_ANNOTATION,
+} from "./inspect.ts";
 export { openReplicatedLog } from "./open.ts";
 export type { LogClock, LogLimits, LogMetrics, LogSink, LogTiming, ReplicatedLogOptions } from "./options.ts";
 export type {

@@ -186,6 +186,8 @@ export interface LogStatus {
   readonly blocked: string | undefined;
   /** Why this member does not take the Lease although it follows no primary. Meant for people to read. */
   readonly abstention?: string | undefined;
+  /** While it follows no primary: whether its disk has none of the data that the Lease names, or may lack some. */
+  readonly lostData?: "all" | "some" | undefined;
 }
 
 export interface ProposeOptions {

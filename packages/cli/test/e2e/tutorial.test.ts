@@ -28,7 +28,7 @@ async function loseAllDisks(coracle: Installation): Promise<void> {
   );
   const all = (name: string) => `${name}-0 ${name}-1 ${name}-2`;
   await coracle.ok(`kubectl delete -n kvstore ${all("pvc/data-kvstore")} ${all("pod/kvstore")}`);
-  await prints(coracle, "coracle status kvstore", /outlived its PVCs/);
+  await prints(coracle, "coracle status kvstore", /Data is missing/);
 }
 
 it.runIf(program("redis-cli") && program("kubectl"))("the tutorial's key survives", async () => {

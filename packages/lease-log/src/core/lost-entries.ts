@@ -5,8 +5,15 @@
  * process does not trust its disk until it has caught up with a primary (`isVerified`). Until then it compares its log
  * with the commit position in the record, and with the logs of the others. Members that kept running skip all this.
  */
-import type { Candidacy, ObservedLease, Position } from "../types.ts";
-import { annotateCommand, formatRecord, type InSyncRecord, writeOffKey, writtenOffIn } from "./in-sync-record.ts";
+import type { Candidacy, LogStatus, ObservedLease, Position } from "../types.ts";
+import {
+  annotateCommand,
+  formatRecord,
+  type InSyncRecord,
+  readRecord,
+  writeOffKey,
+  writtenOffIn,
+} from "./in-sync-record.ts";
 import { comparePositions } from "./log-index.ts";
 import type { StatusReport } from "./messages.ts";
 import type { NodeState } from "./node.ts";
@@ -23,6 +30,17 @@ const reaches = (last: Position, committed: Position | undefined): boolean =>
 
 export const writeOffCommand = ({ config }: NodeState, members: readonly string[]): string =>
   annotateCommand(config.leaseRef, writeOffKey(config.annotation), [...new Set(members)].join());
+
+/** What the Lease alone says against this disk. If it says so of all members, none will ever lead by itself. */
+export function lostDataOf({ config, log, meta, observed, isVerified }: NodeState): LogStatus["lostData"] {
+  const record = readRecord(observed, config.annotation);
+  // A group is founded with a record of epoch 0, before any disk has its id.
+  if (!record || (record.epoch === 0 && meta.dataId === undefined)) return undefined;
+  if (meta.dataId === undefined) return "all";
+  const isOld = config.mode === "sync" && !isVerified && !reaches(log.lastPosition, record.committed);
+  const isWhole = meta.dataId === record.dataId && meta.isComplete && record.members.includes(config.id);
+  return isWhole && !isOld ? undefined : "some";
+}
 
 /** For a member that the record names. Undefined if nothing speaks against its disk. */
 export function candidacyAfterStart(node: NodeState, evidence: Evidence, now: number): Candidacy | undefined {

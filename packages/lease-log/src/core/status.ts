@@ -1,5 +1,6 @@
 /** Derives a member's public status (role, epoch, commit index, replica lag) from the protocol's state. */
 import type { LogStatus } from "../types.ts";
+import { lostDataOf } from "./lost-entries.ts";
 import type { LeaderState, NodeState, ReplicaProgress } from "./node.ts";
 import { isConnected } from "./replicas.ts";
 
@@ -29,6 +30,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     staleMs: leading ? 0 : now - (following?.currentAt ?? -Infinity),
     blocked: blockedBy(node),
     abstention: isFollowing(node, now) ? undefined : node.abstention,
+    lostData: isFollowing(node, now) ? undefined : lostDataOf(node),
   };
 }
 

@@ -1,6 +1,7 @@
 /** `kvstore restore`: checks a backup or dumps of Redis, loads them into a running store, and reads them back. */
 import { type Client, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { PROBE_KEY } from "../server/restore-gate.ts";
 import { countSlots, SLOTS } from "../shards/slot.ts";
 import { checkBackup, findBackup, newestWithKeys } from "./backup-file.ts";
 import { checkDumps, type DumpSource, fetchMaxWordBytes, findDumps, isRedisUrl } from "./from-redis.ts";
@@ -171,9 +172,6 @@ const onPrimary = <T>(target: Target, work: (client: Client) => Promise<T>): Pro
     await client.call("DEL", PROBE_KEY);
     return work(client);
   });
-
-/** This key is never set. */
-const PROBE_KEY = "kvstore:restore:probe";
 
 function verificationError(cause: unknown, replace: boolean, safetyCopy: string | undefined): KvStoreError {
   const done = replace ? "The backup took the place of all keys in one step" : "All keys of the backup were written";

@@ -3,6 +3,7 @@
  * from that.
  */
 
+import { WITNESS_PATH } from "@coracle/base/integrity";
 import { connectKube, type KubeClient, resources } from "@coracle/kube";
 import { guardFirstStart } from "@coracle/lease-log";
 import {
@@ -38,6 +39,7 @@ import type { Replica } from "./running-replica.ts";
 import { SecondCopy } from "./second-copy.ts";
 import type { ServerSettings } from "./settings.ts";
 import { Sharding, type ShardingOptions } from "./sharding/sharding.ts";
+import { closeForRestore, commitRecorder, restoreGateOf, witnessReport } from "./witness.ts";
 
 /** How soon a member that abstains from the election tries again. At a start, its reasons pass in seconds. */
 const START_RETRY_MS = 100;
@@ -78,7 +80,8 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       if (!replica) return { abstain: "still starting", retryMs: START_RETRY_MS };
       const reason = abstention(settings, preferred) ?? peerAuth.abstention(record) ?? sharding.abstention(record);
       if (reason !== undefined) return { abstain: reason, retryMs: START_RETRY_MS };
-      const candidacy = secondCopy.annotate(record, firstStart(record, replica.log.candidacy(record)));
+      const own = closeForRestore(record, firstStart(record, replica.log.candidacy(record)));
+      const candidacy = secondCopy.annotate(record, own);
       return sharding.annotate(record, peerAuth.annotate(record, firstLoad.annotate(record, candidacy)));
     },
     logger,
@@ -95,6 +98,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     topology: sharding.topology,
     proof: peerAuth.proof,
     firstLoad,
+    restoreGate: restoreGateOf(election),
     logger,
     clientAddress: addressesOf(settings, identity.namespace),
     locate: locateInCluster(
@@ -122,6 +126,10 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   registerDesiredMembers(health.metrics, settings.replicationEnabled ? readSize : async () => 1);
   health.ready("role", readiness(started, settings.readyLagMs));
   health.live("disk", liveness(settings.dataDir));
+  const witness = { name: settings.leaseName, shard: sharding.topology.shard };
+  health.serveJson(WITNESS_PATH, () =>
+    witnessReport({ ...witness, lease: election.observed }, started.log.status().lostData),
+  );
   announceRoles(started.log, logger);
   const label = keepRoleLabel({
     kube,
@@ -148,6 +156,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       replicaPhase(started),
       sharding.phase(election, started),
       secondCopy.phase(election),
+      commitRecorder(election, started.log),
       { name: "admission", start: () => peerAuth.start(), stop: () => peerAuth.stop() },
       { name: "preferred-primary", start: () => preferred.start(), stop: () => preferred.stop() },
     ],

@@ -19,6 +19,7 @@ export interface ReplicaOptions {
   /** Without it, the member can't have shards. */
   readonly topology?: Topology | undefined;
   readonly firstLoad?: { readonly isAwaited: boolean };
+  readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> };
   readonly logger: Logger;
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */

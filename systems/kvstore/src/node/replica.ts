@@ -75,6 +75,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         },
         announcesHostnames: settings.clusterPreferredEndpointType === "hostname",
         firstLoad: options.firstLoad,
+        restoreGate: options.restoreGate,
         clientAddress: options.clientAddress,
         externalAddress: (id) => options.externalAddress?.(id, "client"),
         loopbackAddress: (id) => options.locate?.(id, "client", { address: "127.0.0.1", reachedHost: host }),

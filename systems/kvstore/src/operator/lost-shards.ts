@@ -16,12 +16,13 @@ import { annotationsToStartEmpty } from "@coracle/lease-log";
 import { readStatus } from "../cli/status.ts";
 import type { Target } from "../client/client.ts";
 import { messageOf } from "../errors.ts";
+import { RESTORE_ANNOTATION } from "../server/restore-gate.ts";
 import { claimNameOf, findShards, type ShardPods } from "./store-pods.ts";
 
 const HEALTH_PORT = 8080;
 const ANSWER_MS = 5000;
 
-/** `stale`: it has data, but is not in sync. `candidate`: it may yet become the primary. */
+/** `stale`: it has data, but is not in sync, or its disk is old. `candidate`: it may yet become the primary. */
 type MemberState = "primary" | "candidate" | "stale" | "empty" | "damaged" | "silent";
 
 export interface SurveyedShard extends ShardPods {
@@ -58,7 +59,7 @@ async function stateOf(
   if (!status) return "silent";
   const mayFoundShard = inSync === undefined && !status.abstention?.startsWith("the Lease was deleted");
   if (status.last.index === 0 && status.keys === 0) return mayFoundShard ? "candidate" : "empty";
-  return inSync?.includes(pod) === false ? "stale" : "candidate";
+  return inSync?.includes(pod) === false || status.lostData !== undefined ? "stale" : "candidate";
 }
 
 async function surveyUntil(context: BackupContext, target: Target, isDone: (shard: SurveyedShard) => boolean) {
@@ -123,16 +124,23 @@ export async function reviveLostShards(context: BackupContext, target: Target, s
   const [loss] = lossesOfReviving(lost);
   if (loss && !scope.isForced)
     throw new BackupError("refused", `${loss.text} Nothing was changed. To go on anyway, add --force.`);
-  for (const shard of lost) await restartEmpty(context, shard);
+  // With shards, the others know that a new one has none of the lost slots.
+  const isAlone = lost.length === 1 && (await findShards(context)).length === 1;
+  for (const shard of lost) await restartEmpty(context, shard, isAlone ? { [RESTORE_ANNOTATION]: "requested" } : {});
   if (lost.length > 0) await surveyUntil(context, target, hasPrimary);
 }
 
-async function restartEmpty({ kube, namespace, log }: BackupContext, shard: SurveyedShard): Promise<void> {
+async function restartEmpty(
+  { kube, namespace, log }: BackupContext,
+  shard: SurveyedShard,
+  marks: Readonly<Record<string, string>>,
+): Promise<void> {
   log(`restarting ${describe(shard)} without data`);
   for (const pod of podsWithData(shard))
     await kube.delete(resources.persistentVolumeClaims, claimNameOf(pod), { namespace }).catch(ifFound);
   // The Lease stays, since it has the layout of the shards, and its epochs must go on rising.
-  const annotations = annotationsToStartEmpty(shard.claimOwners.filter((pod) => !shard.members.includes(pod)));
+  const absent = shard.claimOwners.filter((pod) => !shard.members.includes(pod));
+  const annotations = { ...annotationsToStartEmpty(absent), ...marks };
   await kube.patch(resources.leases, shard.lease, { metadata: { annotations } }, { namespace }).catch(ifFound);
   await Promise.all(shard.members.map((pod) => kube.delete(resources.pods, pod, { namespace }).catch(ifFound)));
 }

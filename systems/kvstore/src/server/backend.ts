@@ -24,6 +24,8 @@ export interface Backend {
   readonly shards?: Shards | undefined;
   /** Whether this new store still waits for its backup; see first-load.ts. */
   readonly firstLoad?: { readonly isAwaited: boolean } | undefined;
+  /** Whether a store that has lost its data still waits for its restore; see restore-gate.ts. */
+  readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> } | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;
   /** Whether a failover or restart was so recent that the Kubernetes Service may still route writers here. */

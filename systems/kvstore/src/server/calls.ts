@@ -11,6 +11,7 @@ import { HTTP_REQUEST } from "./commands/connection.ts";
 import { refusedExec } from "./commands/transactions.ts";
 import { checkFirstLoad } from "./first-load.ts";
 import { checkDuringImport } from "./import/admission.ts";
+import { checkRestoreGate } from "./restore-gate.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import type { Command } from "./session/command.ts";
@@ -77,7 +78,10 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
     return new ReplyError(
       `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
     );
-  const loading = checkFirstLoad(session.server.backend.firstLoad?.isAwaited === true, session.name, command, args);
+  const { firstLoad, restoreGate } = session.server.backend;
+  const loading =
+    checkFirstLoad(firstLoad?.isAwaited === true, session.name, command, args) ??
+    checkRestoreGate(restoreGate?.isClosed === true, command, args);
   if (loading) return loading;
   const importing = session.server.backend.store.isImporting && checkDuringImport(session, command, args);
   if (importing) return importing;

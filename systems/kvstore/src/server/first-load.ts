@@ -38,7 +38,7 @@ export function checkFirstLoad(
 }
 
 /** Users, functions and scripts are part of a backup too. */
-const touchesData = (command: Command, args: Args): boolean =>
+export const touchesData = (command: Command, args: Args): boolean =>
   command.kind !== "session" ||
   command.plan !== undefined ||
   ["acl", "script", "snapshot"].includes(command.name) ||

@@ -211,8 +211,15 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   const replies = await session.commitAll([...metadata, last, ...adoption]);
   session.server.pause.endFreeze(id);
   const reply = replies[metadata.length] ?? replies.at(-1) ?? null;
-  if (!(reply instanceof ReplyError) && session.restoreId === String(args[1])) session.restoreId = undefined;
-  return reply;
+  if (reply instanceof ReplyError) return reply;
+  if (session.restoreId === id) session.restoreId = undefined;
+  try {
+    await session.server.backend.restoreGate?.open();
+    return reply;
+  } catch (error) {
+    // The client then repeats FINISH.
+    return new ReplyError(`UNCERTAIN the data is restored, but the Lease does not say so yet: ${messageOf(error)}`);
+  }
 }
 
 function allowSplitStrings(session: Session, [, id, number]: Args): Reply | Promise<Reply> {
