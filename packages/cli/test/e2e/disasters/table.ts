@@ -11,7 +11,7 @@ import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { forgetfulDns, install } from "../installation.ts";
 import { cloneOf, deleteDisks, emptyDisks, revertDisks, takeSnapshot } from "./disks.ts";
-import { ACCEPT, diagnose, follow, recover, restore } from "./operator.ts";
+import { ACCEPT, diagnose, recover, restore } from "./operator.ts";
 import { RETENTION_MS, Site, TIMEOUT_MS, type World } from "./site.ts";
 import type { Subject } from "./subject.ts";
 
@@ -142,8 +142,8 @@ async function expectApart(...sites: readonly [Site, Site]): Promise<void> {
     const { latest, text } = await site.backups();
     if (latest) return expect(latest.store, `the store of ${site.namespace}, in:\n${text}`).toBe(site.archived.store);
     // A store that was last seen before this one began may be what it is to recover, so the operator is asked.
-    const { output } = await follow(site, `${site.command("restore")} --backup-key backup.key --dry-run`);
-    expect(output).toContain(site.archived.store);
+    const { code, output } = await site.sh(`${site.command("restore")} --from agent --backup-key backup.key --dry-run`);
+    expect([code, output]).toEqual([1, expect.stringMatching(`--store ${site.archived.store} .*the running store`)]);
   };
   await Promise.all(sites.map(expectOwn));
 }

@@ -1,0 +1,57 @@
+/** A mark is a wallet with coins. So it is served only if both its keys and its blocks are there. */
+import { nameOf, resources } from "@coracle/kube";
+import { poll } from "@coracle/testing";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { type Site, TIMEOUT_MS } from "./site.ts";
+import { describeDisasters } from "./table.ts";
+
+const KEEPER = "webserver-0";
+
+async function ask({ world, namespace }: Site, { status }: Pod, path: string, body?: object) {
+  const { data } = await world.kube.get(resources.secrets, "blockchain-secrets", { namespace });
+  const response = await fetch(`http://${status.podIP}:8080/api/${path}`, {
+    headers: { "x-api-key": atob(data.BITCOIN_API_WALLET_KEY), "content-type": "application/json" },
+    signal: AbortSignal.timeout(body ? TIMEOUT_MS : 15_000),
+    ...(body && { method: "POST", body: JSON.stringify(body) }),
+  });
+  if (!response.ok) throw new TypeError(`${path}: ${response.status} ${await response.text()}`);
+  return (await response.json()).data;
+}
+
+/** One miner that hardly works, and one webserver that does not wait a minute for a miner without data. */
+async function shrink(site: Site): Promise<void> {
+  const patch = (spec: object) => `-p '${JSON.stringify({ spec: { replicas: 1, template: { spec } } })}'`;
+  const env = [{ name: "MINING_CPU_PERCENT", value: "2", valueFrom: null }];
+  await site.kubectl("delete hpa --all");
+  await site.kubectl(`patch sts miner ${patch({ containers: [{ name: "blockchain-node", env }] })}`);
+  await site.kubectl(
+    `patch sts webserver ${patch({ initContainers: [{ name: "wait-for-miner", $patch: "delete" }] })}`,
+  );
+  const claims = ["miner", "webserver"].flatMap((set) => [`${set}-data-${set}-1`, `${set}-wallets-${set}-1`]);
+  await site.kubectl(`delete pvc ${claims.join(" ")}`);
+  for (const set of ["miner", "webserver"]) await site.kubectl(`rollout status sts/${set}`);
+}
+
+describeDisasters({
+  name: "blockchain",
+  program: "blockchain",
+  sets: /^(miner|webserver)$/,
+  canStartEmpty: true,
+  afterUp: shrink,
+  async write(site, mark) {
+    const keeper = (await site.members()).find((pod) => nameOf(pod) === KEEPER);
+    await ask(site, keeper, "wallet/wallets", { name: mark });
+    const { address } = await ask(site, keeper, `wallet/wallets/${mark}/addresses`, {});
+    // The miner may win against one block.
+    const { block_hashes: hashes } = await ask(site, keeper, "v1/mining/generatetoaddress", { nblocks: 3, address });
+    const isAtMiner = async () =>
+      (await site.sh(`kubectl -n ${site.namespace} exec miner-0 -- blockchain rpc getblock ${hashes.at(-1)}`)).code ===
+      0;
+    await poll(isAtMiner, Boolean, TIMEOUT_MS);
+  },
+  async read(site, member) {
+    if (nameOf(member) !== KEEPER) throw new TypeError("Miners serve no clients.");
+    const wallets = await ask(site, member, "wallet/wallets");
+    return wallets.filter(({ balance, immature }) => balance + immature > 0).map(({ name }) => name);
+  },
+});
