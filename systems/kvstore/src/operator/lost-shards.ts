@@ -124,10 +124,25 @@ export async function reviveLostShards(context: BackupContext, target: Target, s
   const [loss] = lossesOfReviving(lost);
   if (loss && !scope.isForced)
     throw new BackupError("refused", `${loss.text} Nothing was changed. To go on anyway, add --force.`);
+  await deleteRemains(context, target, lost);
   // With shards, the others know that a new one has none of the lost slots.
   const isAlone = lost.length === 1 && (await findShards(context)).length === 1;
   for (const shard of lost) await restartEmpty(context, shard, isAlone ? { [RESTORE_ANNOTATION]: "requested" } : {});
   if (lost.length > 0) await surveyUntil(context, target, hasPrimary);
+}
+
+/** This comes first. Once the Lease has no record, a member with old data would write one, and lead. */
+async function deleteRemains(context: BackupContext, target: Target, lost: readonly SurveyedShard[]): Promise<void> {
+  const { kube, namespace, log } = context;
+  const pods = lost.flatMap(podsWithData);
+  if (pods.length === 0) return;
+  log(`deleting the PVCs of ${pods.join(", ")}`);
+  for (const pod of pods) {
+    await kube.delete(resources.persistentVolumeClaims, claimNameOf(pod), { namespace }).catch(ifFound);
+    await kube.delete(resources.pods, pod, { namespace }).catch(ifFound);
+  }
+  // Without a record to begin with, the emptied members may found the shard by themselves.
+  await surveyUntil(context, target, (shard) => hasPrimary(shard) || podsWithData(shard).length === 0);
 }
 
 async function restartEmpty(
@@ -136,8 +151,6 @@ async function restartEmpty(
   marks: Readonly<Record<string, string>>,
 ): Promise<void> {
   log(`restarting ${describe(shard)} without data`);
-  for (const pod of podsWithData(shard))
-    await kube.delete(resources.persistentVolumeClaims, claimNameOf(pod), { namespace }).catch(ifFound);
   // The Lease stays, since it has the layout of the shards, and its epochs must go on rising.
   const absent = shard.claimOwners.filter((pod) => !shard.members.includes(pod));
   const annotations = { ...annotationsToStartEmpty(absent), ...marks };

@@ -1,5 +1,5 @@
 /** A mark is a wallet with coins. So it is served only if both its keys and its blocks are there. */
-import { nameOf, resources } from "@coracle/kube";
+import { nameOf, resource, resources } from "@coracle/kube";
 import { poll } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type Site, TIMEOUT_MS } from "./site.ts";
@@ -19,25 +19,38 @@ async function ask({ world, namespace }: Site, { status }: Pod, path: string, bo
 }
 
 /** One miner that hardly works, and one webserver that does not wait a minute for a miner without data. */
+const SMALLER = {
+  miner: { containers: [{ name: "blockchain-node", env: [{ name: "MINING_CPU_PERCENT", value: "2", valueFrom: null }] }] },
+  webserver: { initContainers: [{ name: "wait-for-miner", $patch: "delete" }] },
+};
+const autoscalers = resource("autoscaling/v2", "horizontalpodautoscalers");
+
+/** Runs beside `coracle up`, so that the nodes of the manifests hardly start. The autoscalers are applied last. */
 async function shrink(site: Site): Promise<void> {
-  const patch = (spec: object) => `-p '${JSON.stringify({ spec: { replicas: 1, template: { spec } } })}'`;
-  const env = [{ name: "MINING_CPU_PERCENT", value: "2", valueFrom: null }];
+  const { world, namespace } = site;
+  const isApplied = async () => (await world.kube.list(autoscalers, { namespace })).items.length === 2;
+  await poll(isApplied, Boolean, TIMEOUT_MS);
   await site.kubectl("delete hpa --all");
-  await site.kubectl(`patch sts miner ${patch({ containers: [{ name: "blockchain-node", env }] })}`);
-  await site.kubectl(
-    `patch sts webserver ${patch({ initContainers: [{ name: "wait-for-miner", $patch: "delete" }] })}`,
-  );
-  const claims = ["miner", "webserver"].flatMap((set) => [`${set}-data-${set}-1`, `${set}-wallets-${set}-1`]);
-  await site.kubectl(`delete pvc ${claims.join(" ")}`);
-  for (const set of ["miner", "webserver"]) await site.kubectl(`rollout status sts/${set}`);
+  for (const [set, spec] of Object.entries(SMALLER))
+    await site.kubectl(`patch sts ${set} -p '${JSON.stringify({ spec: { replicas: 1, template: { spec } } })}'`);
+  await site.kubectl("delete pod -l component=blockchain-node");
+  await site.kubectl("delete pvc miner-data-miner-1 miner-wallets-miner-1 --ignore-not-found");
 }
+
+let shrinking: Promise<void>;
 
 describeDisasters({
   name: "blockchain",
   program: "blockchain",
   sets: /^(miner|webserver)$/,
   canStartEmpty: true,
-  afterUp: shrink,
+  async beforeUp(site) {
+    shrinking = shrink(site);
+  },
+  async afterUp(site) {
+    await shrinking;
+    await site.untilServing();
+  },
   async write(site, mark) {
     const keeper = (await site.members()).find((pod) => nameOf(pod) === KEEPER);
     await ask(site, keeper, "wallet/wallets", { name: mark });

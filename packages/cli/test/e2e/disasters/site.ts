@@ -43,7 +43,10 @@ export class Site {
     const { coracle } = this.world;
     trace(`$ ${line}`);
     // The checkout's launcher would first check whether the sources have changed.
-    const outcome = await coracle.sh(line.replaceAll(join(root, "coracle"), "coracle"), { cwd: coracle.home, timeoutMs: 2 * TIMEOUT_MS });
+    const outcome = await coracle.sh(line.replaceAll(join(root, "coracle"), "coracle"), {
+      cwd: coracle.home,
+      timeoutMs: 2 * TIMEOUT_MS,
+    });
     trace(outcome.output.slice(-3000));
     return outcome;
   }
