@@ -26,7 +26,8 @@ export type {
   MemberOptions,
 } from "./guard-types.ts";
 export {
-annotationsToRecordCommit, annotationsToStartEmpty,
+  annotationsToRecordCommit,
+  annotationsToStartEmpty,
   annotationsToWriteOff,
   dataIdIn,
   inSyncOf,

@@ -51,8 +51,13 @@ it.each([
   const key = "coracle.dev/in-sync";
   const before = { dataId: "a", epoch: 2, version: 1, members: ["x"], committed: { epoch: 2, index: 5 }, ...more };
   const annotations = { [key]: JSON.stringify(before) };
-  const election = { observed: { annotations }, annotate: async (change) => Object.assign(annotations, change(annotations)) };
+  const election = {
+    observed: { annotations },
+    annotate: async (change) => Object.assign(annotations, change(annotations)),
+  };
   const applied = { epoch: 2, index: 9 };
-  await commitRecorder(election, { status: () => ({ role: "primary", mode: "sync", epoch: 2, applied, ...status }) }).stop();
+  await commitRecorder(election, {
+    status: () => ({ role: "primary", mode: "sync", epoch: 2, applied, ...status }),
+  }).stop();
   expect(JSON.parse(annotations[key])).toMatchObject({ ...before, committed: { epoch: 2, index } });
 });

@@ -34,9 +34,9 @@ export const writeOffCommand = ({ config }: NodeState, members: readonly string[
 /** What the Lease alone says against this disk. If it says so of all members, none will ever lead by itself. */
 export function lostDataOf({ config, log, meta, observed, isVerified }: NodeState): LogStatus["lostData"] {
   const record = readRecord(observed, config.annotation);
-  // A group is founded with a record of epoch 0, before any disk has its id.
-  if (!record || (record.epoch === 0 && meta.dataId === undefined)) return undefined;
-  if (meta.dataId === undefined) return "all";
+  if (!record) return undefined;
+  // The founder of a group writes the record before its disk has the id.
+  if (meta.dataId === undefined) return record.dataId === meta.freshDataId ? undefined : "all";
   const isOld = config.mode === "sync" && !isVerified && !reaches(log.lastPosition, record.committed);
   const isWhole = meta.dataId === record.dataId && meta.isComplete && record.members.includes(config.id);
   return isWhole && !isOld ? undefined : "some";

@@ -32,7 +32,8 @@ export function commitRecorder(
   election: Pick<Election, "observed" | "annotate">,
   log: Pick<ReplicatedLog, "status">,
 ): Phase {
-  const changesTo = (annotations: LeaseRecord["annotations"] = {}) => annotationsToRecordCommit(annotations, log.status());
+  const changesTo = (annotations: LeaseRecord["annotations"] = {}) =>
+    annotationsToRecordCommit(annotations, log.status());
   const record = async (): Promise<void> => {
     if (!changesTo(election.observed?.annotations)) return;
     // The election reports an API server that fails, and the next round tries again.

@@ -20,7 +20,9 @@ async function ask({ world, namespace }: Site, { status }: Pod, path: string, bo
 
 /** One miner that hardly works, and one webserver that does not wait a minute for a miner without data. */
 const SMALLER = {
-  miner: { containers: [{ name: "blockchain-node", env: [{ name: "MINING_CPU_PERCENT", value: "2", valueFrom: null }] }] },
+  miner: {
+    containers: [{ name: "blockchain-node", env: [{ name: "MINING_CPU_PERCENT", value: "2", valueFrom: null }] }],
+  },
   webserver: { initContainers: [{ name: "wait-for-miner", $patch: "delete" }] },
 };
 const autoscalers = resource("autoscaling/v2", "horizontalpodautoscalers");
