@@ -1,7 +1,7 @@
 /** Waits until a system's objects are ready, and reports what is missing. Fails early if a pod can't start. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { resources } from "@coracle/kube";
+import { ifFound, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
@@ -143,7 +143,8 @@ export async function missingParts(deployment: SystemDeployment): Promise<string
   const optional = optionalPart(deployment);
   const lines = ofKind(optional, "StatefulSet", "Deployment", "DaemonSet").map(async (item) => {
     const singleWorkload = { ...optional, items: [item] };
-    const pending = await firstPending(singleWorkload);
+    // The operator may have left it out, as the test Bitcoin in production.
+    const pending = await firstPending(singleWorkload).catch(ifFound);
     if (pending === undefined) return [];
     return [
       `${firstFatalReason(await podsOf(singleWorkload)) ?? `waiting for ${pending}`}; ${optionalNote(item.object)}`,

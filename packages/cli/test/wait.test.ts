@@ -1,6 +1,6 @@
-import { resources } from "@coracle/kube";
+import { KubeError, resources } from "@coracle/kube";
 import { expect, it, vi } from "vitest";
-import { waitUntilServing } from "../src/wait.ts";
+import { missingParts, waitUntilServing } from "../src/wait.ts";
 
 const workload = (name: string, annotations = {}) => ({
   kind: "Deployment",
@@ -26,6 +26,16 @@ it("up waits for a required workload that became unready while an optional one s
   });
   expect(reported).toEqual(["deployment/needed: 0 of 1 pods ready"]);
   expect(readyReplicas.needed).toEqual([]);
+});
+
+it("an optional part that was never installed is not missing, and does not hide the others", async () => {
+  const objects = ["absent", "starting"].map((name) => workload(name, { "coracle.dev/optional": `no ${name}` }));
+  const kube = {
+    get: async (_, name) => (name === "absent" ? Promise.reject(new KubeError("not-found", name)) : workload(name)),
+    list: async () => ({ items: [] }),
+  };
+  const deployment = { kube, system: { name: "parts" }, items: objects.map((object) => ({ object })) };
+  expect(await missingParts(deployment as never)).toEqual([expect.stringMatching(/; no starting$/)]);
 });
 
 /** A system of one Service, whose endpoint is ready at first. */
