@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { ifFound, ignoreExisting, type KubeClient, resources } from "@coracle/kube";
 import { CUSTODY_MAP, SEQUENCERS, SIGNER_KEYS_SECRET, SIGNERS } from "./backup/context.ts";
 import { custodyText, publicKeyOf } from "./custody/setting.ts";
+import { NAMESPACE } from "./names.ts";
 
 interface GeneratedObject {
   readonly apiVersion: "v1";
@@ -14,8 +15,6 @@ interface GeneratedObject {
   readonly metadata: { readonly name: string; readonly namespace?: string };
   readonly stringData?: Readonly<Record<string, string>>;
 }
-
-const NAMESPACE = "1sixtech";
 
 /**
  * `coracle up` creates only objects that the cluster does not have yet. So generating a new password each time does no

@@ -1,6 +1,9 @@
 /** Tells an installation's objects from those of its neighbours in the namespace. */
 import { nameIn } from "@coracle/kube";
 
+/** That of the manifests. */
+export const NAMESPACE = "1sixtech";
+
 export interface Scope {
   /** Default: the one with the names of the manifests. */
   readonly installation?: string | undefined;

@@ -45,8 +45,8 @@ export async function findRestoreLosses(context: BackupContext, options: Restore
   };
   const live = await liveStatus(context);
   const bitcoin = await askBitcoin(context, checked, live);
-  // On another Bitcoin chain, a copy does no harm.
-  if (bitcoin?.committedHeight) await refuseBesideOriginal(context, records);
+  // A copy does no harm on another Bitcoin chain, or on none. Only a forced restore can do without one.
+  if (bitcoin ? bitcoin.committedHeight > 0 : !options.isForced) await refuseBesideOriginal(context, records);
   return restoreLosses({
     backup,
     live,

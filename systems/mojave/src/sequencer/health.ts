@@ -1,10 +1,8 @@
 /** A sequencer's readiness and liveness probes. */
 
 import { statfs } from "node:fs/promises";
-import { INSTALLATION_VARIABLE } from "@coracle/kube";
 import type { HealthCheck } from "@coracle/pod";
-import { targetOf } from "../names.ts";
-import { restoreAdvice } from "../settlement/authority.ts";
+import { restoreAdvice, restoreAt } from "../settlement/authority.ts";
 import type { Sequencer } from "./open.ts";
 import { currentSite } from "./site.ts";
 
@@ -13,13 +11,13 @@ const READY_LAG_MS = 10_000;
 /** Maximum number of unapplied log entries for a ready standby. A few are always in flight. */
 const MAX_BACKLOG = 100;
 
-const EMPTY_DISK =
-  `this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run coracle restore ${targetOf({ installation: process.env[INSTALLATION_VARIABLE] })}, ` +
+const emptyDiskAdvice = (): string =>
+  `this disk is empty, and the Lease names a rollup. If all sequencers have lost their disks, run ${restoreAt(currentSite())}, ` +
   "or without a backup first mojave-sequencer rebuild. Deleting the Lease instead begins a new rollup";
 
 /** What to do if the log abstains because this disk is empty or old. The log's own advice would lose blocks. */
 export function lostDiskAdvice(abstention: string): string | undefined {
-  if (abstention.startsWith("this disk is empty, and the record")) return EMPTY_DISK;
+  if (abstention.startsWith("this disk is empty, and the record")) return emptyDiskAdvice();
   if (!abstention.startsWith("this disk lacks acknowledged entries")) return undefined;
   return `${abstention.split(". ")[0]}. If no sequencer has them, ${restoreAdvice(currentSite())}`;
 }

@@ -13,7 +13,7 @@
 
 import { areEqual, type Bytes, type ChainReader, EMPTY, type Hash, toHex } from "@coracle/evm";
 import { compareWithWitness } from "@coracle/pod";
-import { targetOf } from "../names.ts";
+import { NAMESPACE, targetOf } from "../names.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import { orderIn, type ReplaceOrder } from "../records/stop.ts";
@@ -112,6 +112,10 @@ export function decideStop({ records, height, foreign, lacksRotation, site }: Au
   return `These disks are from the sequencers with the Lease ${recordedAt}. ${NOTHING_MADE} If those still run, this is a copy: remove it, or run it without BITCOIN_URL. If they are gone for good, run: ${commandAt(site)} confirm-move`;
 }
 
+/** Without its namespace, the command that a copy prints would restore the original. */
+export const restoreAt = (site: Site | undefined): string =>
+  `coracle restore ${targetOf(site ?? {})}${site && site.namespace !== NAMESPACE ? ` --namespace ${site.namespace}` : ""}`;
+
 const commandAt = (site: Site | undefined): string =>
   `${site ? `kubectl exec -n ${site.namespace} ${site.pod} -- ` : ""}mojave-sequencer`;
 
@@ -120,7 +124,7 @@ function lackText(foreign: ForeignCommitment, ownHeight: bigint, isNew: boolean,
   const where = isMined ? "Bitcoin" : "Bitcoin's mempool";
   // Records without a ledger are of a rollup that began anew, or are from its very first seconds.
   if (isNew) {
-    const restore = site ? `run coracle restore ${targetOf(site)}, or without a backup ` : "";
+    const restore = site ? `run ${restoreAt(site)}, or without a backup ` : "";
     const trace =
       foreign === USED_VAULT
         ? "coins of an earlier rollup in the vault of CUSTODY"
@@ -139,6 +143,6 @@ export function restoreAdvice(site: Site | undefined): string {
   const backUp = `${commandAt(site)} backup > rollup`;
   if (!site)
     return `add the blocks from Bitcoin. Run ${backUp}, stop the sequencer, and run: mojave-sequencer restore --replace --catch-up true < rollup`;
-  const restore = `coracle restore ${targetOf(site)}`;
+  const restore = restoreAt(site);
   return `add the blocks from Bitcoin with ${restore}. Without a backup, run: ${backUp} && ${restore} --from rollup`;
 }

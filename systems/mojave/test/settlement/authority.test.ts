@@ -129,7 +129,7 @@ describe("an operator's command", () => {
     const { old, bitcoin } = await begin();
     await settle(old, bitcoin, at("new"));
     await run(old, "confirm-move");
-    expect(await settle(old, bitcoin, at("new"))).toContain("commitment to block 4");
+    expect(await settle(old, bitcoin, at("new"))).toMatch(/to block 4.* restore mojave --namespace new --from/);
   });
 });
 
