@@ -32,4 +32,6 @@ export interface Subject {
    * the outcome in a few words.
    */
   judgeCopy?(copy: Site, production: Site, kind: "clone" | "restore"): Promise<string>;
+  /** For a system that refuses `command`, which restores production's backup beside it. Resolves as `judgeCopy` does. */
+  judgeSecondRestore?(copy: Site, production: Site, command: string): Promise<string>;
 }

@@ -52,7 +52,10 @@ const rows: readonly Row[] = [
     async run(scene) {
       const { production } = scene;
       const staging = await stagingOf(scene);
+      const { judgeSecondRestore } = production.world.subject;
       try {
+        const named = `${restoreOfMoment(staging, production)} --store ${production.archived.store}`;
+        if (judgeSecondRestore) return await judgeSecondRestore(staging, production, named);
         const command = await restore(staging, restoreOfMoment(staging, production), production.archived.store);
         staging.marks = production.marks;
         return `after ${command}, ${await judgeCopy(staging, production, "restore")}`;
