@@ -73,6 +73,7 @@ bitcoin:
   config:
     MINING_WHEN: interval
     MINING_INTERVAL_SECONDS: 5
+    MINING_IDLE_SECONDS: 60
   persistence: { size: 5Gi }
   resources:
     requests: { cpu: 50m, memory: 128Mi }

@@ -17,7 +17,7 @@ import { HashRate } from "./hash-rate.ts";
 import { type MinerOptions, type ResolvedMinerOptions, resolve } from "./options.ts";
 import { createBody, createTemplate } from "./template/template.ts";
 import { HashWorkerPool } from "./threads/hash-pool.ts";
-import type { BlockTemplate, GenerateOptions, Miner, MinerStatus } from "./types.ts";
+import type { BlockTemplate, GenerateOptions, Miner, MinerStatus, MiningPolicy } from "./types.ts";
 
 export const openMiner = (options: MinerOptions): Miner => new NodeMiner(options);
 
@@ -28,6 +28,8 @@ const MAX_AGE_MS = 15_000;
 /** The pause after a failure. */
 const RETRY_MS = 5_000;
 const MAX_GENERATED = 10_000;
+/** A transaction gets this many confirmations at the usual pace, before the miner slows down to `idleMs`. */
+const IDLE_AFTER_INTERVALS = 48;
 
 class NodeMiner implements Miner {
   readonly #options: ResolvedMinerOptions;
@@ -48,6 +50,8 @@ class NodeMiner implements Miner {
   #blocksFound = 0;
   /** When the last block was found, or else when the miner was opened. */
   #foundAt: number;
+  /** When the mempool was last seen to change or to have transactions, or else when the miner was opened. */
+  #activity: { readonly atMs: number; readonly sequence: number };
   #lastTemplate: MinerStatus["lastTemplate"];
   /** The tip on which a block with transactions was refused. Only empty blocks are mined on it. */
   #emptyBlocksTip: Buffer | undefined;
@@ -57,6 +61,7 @@ class NodeMiner implements Miner {
     this.#options = resolve(options);
     this.#script = options.script;
     this.#foundAt = this.#options.clock.now();
+    this.#activity = { atMs: this.#foundAt, sequence: options.mempool.sequence };
     this.#hashPool = new HashWorkerPool(Math.max(1, this.#options.workers));
     this.#finder = new NonceFinder(this.#hashPool, this.#options.clock.wallMs());
     this.#running.abort();
@@ -228,15 +233,18 @@ class NodeMiner implements Miner {
     if (chain.state.kind !== "running") return "the chain database";
     if (isSyncing()) return "blocks of other nodes";
     if (policy.kind === "transactions" && mempool.size < policy.atLeast) return `${policy.atLeast} transactions`;
-    if (policy.kind === "interval" && !this.#isDue(policy.ms)) return "the next block's time";
+    if (policy.kind === "interval" && !this.#isDue(policy)) return "the next block's time";
     return undefined;
   }
 
-  #isDue(intervalMs: number): boolean {
-    const { chain, clock } = this.#options;
+  #isDue({ ms, idleMs = ms }: Extract<MiningPolicy, { kind: "interval" }>): boolean {
+    const { chain, mempool, clock } = this.#options;
     // A new chain has no spendable coins, so mine without a pause until the first reward matures.
     if (chain.tip.height <= chain.network.coinbaseMaturity) return true;
-    return clock.now() - this.#foundAt >= intervalMs;
+    const [now, { size, sequence }] = [clock.now(), mempool];
+    if (size > 0 || sequence !== this.#activity.sequence) this.#activity = { atMs: now, sequence };
+    const isIdle = now - this.#activity.atMs > IDLE_AFTER_INTERVALS * ms;
+    return now - this.#foundAt >= (isIdle ? idleMs : ms);
   }
 
   async #generate(

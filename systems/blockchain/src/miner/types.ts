@@ -32,8 +32,11 @@ export interface BlockTemplate {
 export type MiningPolicy =
   | { readonly kind: "always" }
   | { readonly kind: "transactions"; readonly atLeast: number }
-  /** One block every `ms`. Until the first coins can be spent, blocks are mined without a pause. */
-  | { readonly kind: "interval"; readonly ms: number };
+  /**
+   * One block every `ms`, or every `idleMs` once no transaction has come for 48 such intervals. Until the first coins can
+   * be spent, blocks are mined without a pause.
+   */
+  | { readonly kind: "interval"; readonly ms: number; readonly idleMs?: number };
 
 export interface MinerStatus {
   readonly isRunning: boolean;

@@ -3,6 +3,7 @@ import type { NetworkName } from "../consensus/params.ts";
 import type { MiningPolicy } from "../miner/types.ts";
 import type { NodeSettings } from "./settings.ts";
 
+type PolicySetting = "miningWhen" | "miningIntervalSeconds" | "miningIdleSeconds";
 type MiningSettings = Pick<
   NodeSettings,
   "miningWhen" | "nodeMiningAddress" | "minerAddress" | "walletAddressPool" | "instanceNumber"
@@ -13,19 +14,21 @@ type MiningSettings = Pick<
  * there, and the chain would grow by thousands per second.
  */
 export function miningPolicy(
-  settings: Pick<NodeSettings, "miningWhen" | "miningIntervalSeconds">,
+  settings: Pick<NodeSettings, PolicySetting>,
   network: NetworkName,
 ): MiningPolicy | undefined {
   const fallback = network === "regtest" ? "demand" : "always";
   const when = settings.miningWhen === "default" ? fallback : settings.miningWhen;
   if (when === "demand") return undefined;
-  if (when === "interval") return { kind: "interval", ms: settings.miningIntervalSeconds * 1000 };
+  const { miningIntervalSeconds: seconds, miningIdleSeconds: idleSeconds = seconds } = settings;
+  if (when === "interval")
+    return { kind: "interval", ms: seconds * 1000, idleMs: Math.max(seconds, idleSeconds) * 1000 };
   return when === "always" ? { kind: "always" } : { kind: "transactions", atLeast: 1 };
 }
 
 /** Why the background miner can't be started manually. Undefined if it can. */
 export function noMining(
-  settings: Pick<NodeSettings, "miningWhen" | "miningIntervalSeconds" | "nodeIsMiner" | "miningThreads">,
+  settings: Pick<NodeSettings, PolicySetting | "nodeIsMiner" | "miningThreads">,
   network: NetworkName,
 ): string | undefined {
   if (!settings.nodeIsMiner || settings.miningThreads === 0)

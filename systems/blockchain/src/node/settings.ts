@@ -116,6 +116,11 @@ export const SETTINGS = {
     min: 1,
     max: 86_400,
   }),
+  miningIdleSeconds: setting.integer({
+    help: "for MINING_WHEN=interval, the seconds between blocks once no transaction has come for 48 intervals (default: the same)",
+    min: 1,
+    max: 86_400,
+  }),
   verificationThreads: setting.integer({
     help: "number of threads that check signatures; 0 means one less than the number of cores",
     default: 0,

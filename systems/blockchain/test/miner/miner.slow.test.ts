@@ -220,6 +220,22 @@ describe("a miner", () => {
     await node.miner.stop();
   });
 
+  it("slows down while no transaction comes, and mines the next one at once", async () => {
+    const policy = { kind: "interval", ms: 1000, idleMs: 600_000 } as const;
+    await using node = await TestNode.open({ miner: { script: scriptOf(3), cpuShare: 1, policy } });
+    const [coin] = await node.matureCoins(1);
+    const { height } = node.chain.tip;
+    node.clock.advance(60_000);
+    node.miner.start();
+    expect(node.miner.status.waitingFor).toBe("the next block's time");
+    await node.mempool.submit(spend([coin], [{ value: 49.99e8, owner: 2 }]));
+    for (const blocks of [1, 2]) {
+      await expect.poll(() => node.miner.status.waitingFor, SOON).toBe("the next block's time");
+      node.clock.advance(1000);
+      await expect.poll(() => node.chain.tip.height, SOON).toBe(height + blocks);
+    }
+  });
+
   it("makes a block of exactly the transactions given", async () => {
     await using node = await TestNode.open();
     const [coin] = await node.matureCoins(1);

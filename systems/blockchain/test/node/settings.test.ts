@@ -55,7 +55,12 @@ describe("the mining settings", () => {
       kind: "transactions",
       atLeast: 1,
     });
-    expect(miningPolicy({ ...interval, miningWhen: "interval" }, "regtest")).toEqual({ kind: "interval", ms: 5000 });
+    expect(miningPolicy({ ...interval, miningWhen: "interval" }, "regtest")).toEqual({
+      kind: "interval",
+      ms: 5000,
+      idleMs: 5000,
+    });
+    expect(miningPolicy({ ...interval, miningWhen: "interval", miningIdleSeconds: 60 }, "regtest").idleMs).toBe(60_000);
     const miner = { ...interval, miningWhen: "default", nodeIsMiner: true, miningThreads: 1 } as const;
     expect(noMining(miner, "devnet")).toBeUndefined();
     expect(noMining(miner, "regtest")).toContain("on demand only");

@@ -36,6 +36,8 @@ spec:
             - { name: NODE_IS_MINER, value: "yes" }
             - { name: MINING_WHEN, value: interval }
             - { name: MINING_INTERVAL_SECONDS, value: "5" }
+            # Empty blocks at that pace would fill the volume within a year.
+            - { name: MINING_IDLE_SECONDS, value: "60" }
             - { name: TREE_DIR, value: /data/chain }
             - { name: WALLET_FILE, value: /data/wallets/wallets.dat }
             - { name: RPC_HOST, value: 0.0.0.0 }
