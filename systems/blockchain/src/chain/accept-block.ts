@@ -7,7 +7,7 @@ import type { DiskWatch } from "./disk-watch.ts";
 import type { Lookahead } from "./lookahead.ts";
 import { isPruned } from "./prune/mode.ts";
 import { marksHashInvalid, type Rules, refuse, toRejection } from "./rules.ts";
-import { blockRows, type ChainStore, forgetHeader, headerRow } from "./store/chain-store.ts";
+import { blockRows, type ChainStore, forgetHeader, headerRow, sideHeaderRow } from "./store/chain-store.ts";
 import { Entry } from "./tree/entry.ts";
 import type { HeaderTree } from "./tree/tree.ts";
 import type { AddOptions, BlockResult, HeadersResult, Rejection } from "./types.ts";
@@ -126,10 +126,9 @@ export class BlockAcceptor {
     if (!first || !last) return undefined;
     const full = await this.#makeRoom(first.parent as Entry, last, newHeaders.length);
     if (full) return full;
-    await store.database.write(
-      newHeaders.map(([entry, header]) => headerRow(entry, header)),
-      { durable: false, canWait: true },
-    );
+    const rows = newHeaders.map(([entry, header]) => headerRow(entry, header));
+    for (const [entry] of newHeaders) if (entry.height < tree.archivedCount) rows.push(sideHeaderRow(entry));
+    await store.database.write(rows, { durable: false, canWait: true });
     for (const [entry] of newHeaders) tree.add(entry);
     return undefined;
   }
@@ -146,7 +145,7 @@ export class BlockAcceptor {
     }
     for (const which of ["weak", "all"] as const) {
       if (tree.sideCount + count <= maxSideHeaders) return undefined;
-      await store.database.write(tree.forget(which, parent).map(forgetHeader), { durable: false });
+      await store.database.write(tree.forget(which, parent).flatMap(forgetHeader), { durable: false });
     }
     if (tree.sideCount + count <= maxSideHeaders) return undefined;
     return refuse("refused", "too-many-side-headers", "more branches with little work than this node keeps");

@@ -3,6 +3,7 @@ import type { Logger } from "@coracle/pod";
 import type { Rejection as Refusal } from "../consensus/rejection.ts";
 import type { Block } from "../primitives/block.ts";
 import { hashText } from "../primitives/hash.ts";
+import type { HeaderArchiver } from "./archiver.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { damagedError, forkPrunedError } from "./errors.ts";
 import type { Followers } from "./followers.ts";
@@ -19,6 +20,7 @@ import type { ChainEntry } from "./types.ts";
 export interface ActivationDependencies {
   readonly tree: HeaderTree;
   readonly store: ChainStore;
+  readonly archiver: HeaderArchiver;
   readonly tipWriter: TipWriter;
   readonly lookahead: Lookahead;
   readonly followers: Followers;
@@ -67,11 +69,12 @@ export class ChainActivator {
   }
 
   async #activateBestChain(): Promise<void> {
-    const { tree } = this.#deps;
+    const { tree, archiver } = this.#deps;
     try {
       for (let goal = tree.goal(); goal !== tree.tip; goal = tree.goal()) {
         if (!(await this.#stepTowards(goal))) return;
       }
+      await archiver.archiveOld();
       this.#warnOfWaitingBranch();
     } finally {
       this.#takePrefetched();
@@ -109,20 +112,22 @@ export class ChainActivator {
 
   /** Marks the block invalid, here and on disk. */
   async fail(entry: Entry): Promise<void> {
-    const { tree, store } = this.#deps;
+    const { tree, store, archiver } = this.#deps;
+    if (tree.isActive(entry)) await archiver.restoreFrom(entry.height - 1);
     tree.fail(entry);
     await store.database.write([store.headerRow(entry)], { durable: true });
   }
 
   /** Disconnects or connects one block. Returns false if the disk has no room for that. */
   async #stepTowards(goal: Entry): Promise<boolean> {
-    const { tree, tipWriter, disk, store } = this.#deps;
+    const { tree, tipWriter, disk, store, archiver } = this.#deps;
     if (!(await disk.hasRoom(BLOCK_DISK_BYTES))) return false;
     const fork = tree.fork(goal);
     if (fork !== tree.tip) {
       // Fail before disconnecting anything if a block on the way back to the fork was pruned.
       const next = tree.at(fork.height + 1) as Entry;
       if (!next.hasBlock) throw forkPrunedError(fork.height, tree.tip.height, store.database.dir);
+      await archiver.restoreFrom(fork.height);
       await tipWriter.disconnect();
       return true;
     }

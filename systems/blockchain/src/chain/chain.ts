@@ -8,6 +8,7 @@ import { hashKey, hashText } from "../primitives/hash.ts";
 import { type OutPoint, txid as txidOf } from "../primitives/transaction.ts";
 import { BlockAcceptor } from "./accept-block.ts";
 import { ChainActivator } from "./activation.ts";
+import { HeaderArchiver } from "./archiver.ts";
 import { CoinSet } from "./coins/coin-set.ts";
 import { coinBatches, countCoins, type RowScan, startScan } from "./coins/scan.ts";
 import { DiskWatch, logState } from "./disk-watch.ts";
@@ -21,6 +22,7 @@ import { missingBlocks } from "./navigation.ts";
 import type { ResolvedOptions } from "./options.ts";
 import { blockBytes, compactPruned, freeSpace, Pruner } from "./prune/pruner.ts";
 import { findTransaction, ScriptQueries } from "./queries.ts";
+import { StoredRewards } from "./rewards.ts";
 import { refuse, toRejection } from "./rules.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { SnapshotLoader } from "./snapshot/start.ts";
@@ -39,6 +41,7 @@ export class NodeChain extends TreeView implements api.Chain {
   readonly network: Network;
   readonly snapshot: SnapshotLoader;
   readonly integrity: ChainScrubber;
+  readonly rewards: StoredRewards;
   readonly #options: ResolvedOptions;
   readonly #tree: HeaderTree;
   readonly #store: ChainStore;
@@ -102,8 +105,15 @@ export class NodeChain extends TreeView implements api.Chain {
     this.#lookahead = new Lookahead({ coins: this.#coins, rules, nowSeconds });
     const shared = { tree, store: this.#store, rules, lookahead: this.#lookahead, followers: this.#followers };
     this.#tipWriter = new TipWriter({ ...shared, coins: this.#coins, indexes, events: this.#blockListeners });
+    this.rewards = new StoredRewards({
+      ...shared,
+      disk: this.#disk,
+      change: (work) => this.#change(work),
+      minTransactions: options.minRewardHistory,
+    });
     const hooks = { settled: this.#tipListeners, refused: this.#refusedListeners };
-    const writing = { tipWriter: this.#tipWriter, disk: this.#disk };
+    const archiver = new HeaderArchiver({ ...shared, disk: this.#disk, recentHeaders: options.recentHeaders });
+    const writing = { tipWriter: this.#tipWriter, archiver, disk: this.#disk };
     this.#activation = new ChainActivator({ ...shared, ...hooks, ...writing, logger });
     this.#acceptor = new BlockAcceptor({
       ...shared,

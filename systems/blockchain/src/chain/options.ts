@@ -31,6 +31,10 @@ export interface ChainOptions {
   readonly maxSideHeaders?: number;
   /** How far headers may be ahead of the active branch. Default: 500,000, which take about 125 MB. */
   readonly maxHeadersAhead?: number;
+  /** From this many to twice as many headers of the active branch stay in memory. Default: 1,000. */
+  readonly recentHeaders?: number;
+  /** The `RewardIndex` is made for scripts with at least this many transactions. Default: 1,000. */
+  readonly minRewardHistory?: number;
   readonly damage?: DamageOptions | undefined;
   /** Replaces the function that opens the database. Tests use it to simulate failures. */
   readonly open?: () => Promise<Database>;
@@ -61,4 +65,6 @@ export const resolve = (options: ChainOptions, diskBytes: number): ResolvedOptio
   prune: options.prune ?? { kind: "off" },
   maxSideHeaders: options.maxSideHeaders ?? 200_000,
   maxHeadersAhead: options.maxHeadersAhead ?? 500_000,
+  recentHeaders: options.recentHeaders ?? 1_000,
+  minRewardHistory: options.minRewardHistory ?? 1_000,
 });

@@ -13,6 +13,7 @@ import {
   summaryKey,
   TABLES,
   transactionKey,
+  uint32,
 } from "./store/keys.ts";
 import { decodeSummary, decodeTxPosition } from "./store/records.ts";
 import type { HeaderTree } from "./tree/tree.ts";
@@ -60,7 +61,7 @@ export class ScriptQueries {
   /** Leaves out coins that are spent between reading the list and reading the coins. */
   async coins(script: Buffer, options: PageOptions = {}): Promise<Page<CoinItem>> {
     const prefix = Buffer.concat([TABLES.scriptCoins, scriptIndexHash(script)]);
-    const { rows, cursor } = await this.#page(prefix, { ...options, reverse: false });
+    const { rows, cursor } = await this.#page(prefix, { ...options, reverse: false, fromHeight: 0 });
     const keys = rows.map(([key]) => Buffer.concat([TABLES.coins, key.subarray(prefix.length)]));
     const stored = await this.#database.getMany(keys);
     const items = rows.flatMap(([key], i) => {
@@ -70,10 +71,10 @@ export class ScriptQueries {
     return { items, cursor };
   }
 
-  async #page(prefix: Buffer, { limit = DEFAULT_LIMIT, reverse = false, cursor }: PageOptions) {
+  async #page(prefix: Buffer, { limit = DEFAULT_LIMIT, reverse = false, fromHeight = 0, cursor }: PageOptions) {
     this.#requireIndex();
     const count = Math.max(1, Math.min(limit, MAX_LIMIT));
-    const range = pageRange(prefix, cursor, reverse);
+    const range = pageRange(prefix, fromHeight, cursor, reverse);
     const rows: (readonly [Buffer, Buffer])[] = [];
     // Read one row more than requested, to learn whether there is another page.
     for await (const batch of this.#database.scan({ ...range, reverse, limit: count + 1 })) rows.push(...batch);
@@ -89,8 +90,8 @@ export class ScriptQueries {
 }
 
 /** The part of a table from which to read a page. */
-function pageRange(prefix: Buffer, cursor: string | undefined, reverse: boolean): Range {
-  const whole = { gte: prefix, lt: endOf(prefix) };
+function pageRange(prefix: Buffer, fromHeight: number, cursor: string | undefined, reverse: boolean): Range {
+  const whole = { gte: Buffer.concat([prefix, uint32(fromHeight)]), lt: endOf(prefix) };
   if (cursor === undefined) return whole;
   if (!CURSOR.test(cursor))
     throw new BlockchainError("bad-cursor", "The cursor of the page is none that was given out.");

@@ -1,4 +1,5 @@
-/** The reads of the chain that the header tree answers from memory. */
+/** The reads of the chain that the header tree answers. */
+import { bisect } from "../bisect.ts";
 import { medianTimePast } from "../consensus/difficulty.ts";
 import { hashKey } from "../primitives/hash.ts";
 import { findFork, locator, tips } from "./navigation.ts";
@@ -26,7 +27,11 @@ export class TreeView {
   }
 
   get headerCount(): number {
-    return this.#tree.size; // Of all branches.
+    return this.#tree.size + this.#tree.archivedCount; // Of all branches.
+  }
+
+  get headersInMemory(): number {
+    return this.#tree.size;
   }
 
   entry(hash: Buffer): api.ChainEntry | undefined {
@@ -35,6 +40,10 @@ export class TreeView {
 
   at(height: number): api.ChainEntry | undefined {
     return this.#tree.at(height);
+  }
+
+  heightSince(seconds: number): number {
+    return bisect(0, this.#tree.tip.height + 1, (height) => (this.#tree.at(height) as Entry).maxTime >= seconds);
   }
 
   isActive(entry: api.ChainEntry): boolean {

@@ -12,6 +12,7 @@ import type { Network } from "../consensus/params.ts";
 import type { Block, BlockHeader } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
 import type { Steps } from "../time-slices.ts";
+import type { RewardIndex } from "./reward-types.ts";
 
 /** An unspent output. */
 export interface Coin {
@@ -143,6 +144,8 @@ export interface PageOptions {
   readonly limit?: number;
   /** Newest first. Only for the history. */
   readonly reverse?: boolean;
+  /** Leaves out earlier blocks. Only for the history. */
+  readonly fromHeight?: number;
   /** The `cursor` of the previous page. */
   readonly cursor?: string;
 }
@@ -197,8 +200,12 @@ export interface ChainView {
   readonly tip: ChainEntry;
   /** The header with the most work that isn't known to be invalid. Its block may not be stored yet. */
   readonly bestHeader: ChainEntry;
+  /** The old headers of the active branch are on disk. Reading them is synchronous too, and can fail as `coin` can. */
+  readonly headersInMemory: number;
   entry(hash: Buffer): ChainEntry | undefined;
   at(height: number): ChainEntry | undefined;
+  /** The height of the first block with this time or a later one. One above the tip if there is none. */
+  heightSince(seconds: number): number;
   isActive(entry: ChainEntry): boolean;
   ancestor(entry: ChainEntry, height: number): ChainEntry | undefined;
   /** The last block that both branches share. */
@@ -250,6 +257,7 @@ export interface Chain extends ChainView {
   inspect(options: VerifyOptions): Promise<string | undefined>;
   readonly integrity: ChainIntegrity;
   readonly snapshot: ChainSnapshot;
+  readonly rewards: RewardIndex;
   readonly pruning: Pruning;
   /**
    * Prunes the oldest blocks up to this height. Keeps the newest 288 blocks, and those that are held. Then gives their

@@ -25,6 +25,8 @@ export const limits = {
   freeHeapBytes: 48 * 2 ** 20 + memoryDividedBy(16),
   /** The coins that a scan finds, or that a check of the chain undoes. */
   coins: memoryDividedBy(2048),
+  /** The old mining rewards in one list of a wallet. */
+  listedRewards: memoryDividedBy(8192),
   /** The keys that one wallet watches. */
   watchedKeys: memoryDividedBy(2048),
   /** The keys that a call derives to fill in a PSBT. */
@@ -34,16 +36,16 @@ export const limits = {
 };
 
 /** What a header takes of the heap, with its entries in the tree's tables. Measured. */
-const HEADER_BYTES = 240;
+const HEADER_BYTES = 248;
 const HEADERS_PER_STEP = 100_000;
 const MIN_MEMPOOL_BYTES = 5_000_000;
 
 /**
  * Bitcoin Core's default, where there is room for it. The mempool is on the heap, which has half of the memory, and gives
- * way to the headers of a long chain.
+ * way to the headers that a sync holds in memory.
  */
-export function mempoolBytes(height: number): number {
-  const headerBytes = (height - (height % HEADERS_PER_STEP)) * HEADER_BYTES;
+export function mempoolBytes(headers: number): number {
+  const headerBytes = (headers - (headers % HEADERS_PER_STEP)) * HEADER_BYTES;
   return Math.min(300_000_000, Math.max(MIN_MEMPOOL_BYTES, Math.floor((memoryBytes - 2 * headerBytes) / 7)));
 }
 

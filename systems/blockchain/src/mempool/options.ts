@@ -31,7 +31,7 @@ export const resolve = (options: MempoolOptions): ResolvedMempoolOptions => ({
     ...defaultPolicy,
     ...options.policy,
     get maxSizeBytes() {
-      return options.policy?.maxSizeBytes ?? mempoolBytes(options.chain.bestHeader.height);
+      return options.policy?.maxSizeBytes ?? mempoolBytes(options.chain.headersInMemory);
     },
   },
   logger: options.logger ?? silentLogger,

@@ -332,7 +332,8 @@ export class PeerNetwork implements Network {
   }
 
   #checkPeer(peer: Peer, now: number): void {
-    peer.forget((entry) => this.#options.chain.entry(entry.hash) !== entry);
+    const { chain } = this.#options;
+    peer.forget((entry) => !chain.isActive(entry) && chain.entry(entry.hash) !== entry);
     announceMempool(this.#state, peer);
     sendFeeFilter(this.#state, peer);
     const next = inactivityAction(peer, now, this.#timing);

@@ -1,5 +1,6 @@
 /** The I/O side of syncing: `headerSync`, `downloads` and `requests` decide whom to ask, and this sends it. */
 import type { ChainEntry } from "../chain/types.ts";
+import { BlockchainError } from "../errors.ts";
 import { hashFromKey } from "../primitives/hash.ts";
 import { selectOutboundToEvict } from "./eviction.ts";
 import { inventoryTypeFor, isAhead } from "./handlers/announced.ts";
@@ -11,9 +12,15 @@ import { type BlockSource, DOWNLOAD_WINDOW, type WantedBlock } from "./sync/down
 import { INVENTORY, SERVICES } from "./wire/types.ts";
 
 export function sendDueRequests(net: NetState): void {
-  fetchHeaders(net);
-  fetchBlocks(net);
-  fetchTransactions(net);
+  try {
+    fetchHeaders(net);
+    fetchBlocks(net);
+    fetchTransactions(net);
+  } catch (error) {
+    // Old headers come from the disk, which may be damaged or just being reopened. The next tick tries again.
+    if (!(error instanceof BlockchainError)) throw error;
+    net.logger.warn("nothing can be requested from peers now", { error });
+  }
 }
 
 /** The heights of the blocks that were requested from the peer and have not arrived. */

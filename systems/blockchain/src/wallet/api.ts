@@ -1,5 +1,6 @@
 /** The wallet operations that JSON-RPC and the REST API can call. */
 import type { Damage } from "@coracle/base/integrity";
+import type { OutPoint } from "../primitives/transaction.ts";
 import type { Steps } from "../time-slices.ts";
 import type { ImportOutcome } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
@@ -12,13 +13,17 @@ import type {
   AddressType,
   Balances,
   Coin,
+  CoinQuery,
   CreateWalletOptions,
   HistoryEntry,
+  HistoryQuery,
   LabelledAddress,
+  PayeeFilter,
   Payment,
   ScriptInfo,
   SendOptions,
   SentPayment,
+  TrustedAmount,
   WalletDescriptor,
   WalletEvent,
   WalletInfo,
@@ -39,14 +44,16 @@ export interface Wallet {
   balances(): Balances;
   /** Returns a check that transactions and height are unchanged since this call. See `readWallet`. */
   changeGuard(): () => boolean;
-  coins(): Steps<readonly Coin[]>;
-  /**
-   * The history entries, in the order in which they were first seen. Our own change has entries only if it has a label
-   * or `withChange` is set. Transactions in blocks up to `afterHeight` are left out.
-   */
-  history(options?: { readonly withChange?: boolean; readonly afterHeight?: number }): Steps<readonly HistoryEntry[]>;
+  /** Throws `bad-argument` if the list has too many old mining rewards. So do the next two lists of the history. */
+  coins(query?: CoinQuery): Steps<readonly Coin[]>;
+  /** The history entries, in the order in which they were first seen. */
+  history(query?: HistoryQuery): Steps<readonly HistoryEntry[]>;
   /** The entries of `history` in reverse order. Each is created only when requested. */
-  historyNewestFirst(): Iterable<HistoryEntry>;
+  historyNewestFirst(payees?: PayeeFilter): Iterable<HistoryEntry>;
+  /** One of `coins`. */
+  coin(outpoint: OutPoint): Coin | undefined;
+  lockedCoins(): Steps<readonly Coin[]>;
+  trustedAmounts(minDepth: number): Steps<readonly TrustedAmount[]>;
   /** A page of the history, newest first, and the total number of entries. Costs only as much as the page. */
   historyPage(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
   transaction(txid: string): WalletTransaction | undefined;

@@ -1,12 +1,15 @@
 /** Lists a wallet's unspent outputs in the form that its API returns. */
 import { hashText } from "../primitives/hash.ts";
-import { mapSteps, type Steps } from "../time-slices.ts";
+import { filterSteps, mapSteps, runToEnd, type Steps } from "../time-slices.ts";
 import type { AddressBook } from "./address-book.ts";
 import { inputWeightOf } from "./spend/input-weight.ts";
-import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "./tx-store/balance.ts";
+import { type ChainInfo, coinStatusOf, depthOf, heightAt, TrustCache } from "./tx-store/balance.ts";
+import { rewardsTo } from "./tx-store/history.ts";
+import { rewardCoin } from "./tx-store/old-rewards.ts";
 import { isReused, reusedScripts } from "./tx-store/reuse.ts";
-import type { OwnCoin, TxStore } from "./tx-store/tx-store.ts";
-import type { Coin } from "./types.ts";
+import type { TxStore } from "./tx-store/tx-store.ts";
+import { type OwnCoin, parentOf } from "./tx-store/wallet-tx.ts";
+import type { Coin, CoinQuery, TrustedAmount } from "./types.ts";
 
 export interface CoinView {
   readonly txStore: TxStore;
@@ -15,12 +18,48 @@ export interface CoinView {
   readonly book: AddressBook;
 }
 
-/** All unspent coins whose transaction is in a block or the mempool. */
-export function* coinsOf(view: CoinView): Steps<Coin[]> {
+/** The unspent coins whose transaction is in a block or the mempool. */
+export function* coinsOf(view: CoinView, { minDepth = 0, maxDepth = Infinity, payees }: CoinQuery = {}): Steps<Coin[]> {
+  const { txStore, chainInfo, book } = view;
+  const { oldRewards } = txStore;
+  const [minHeight, maxHeight] = [heightAt(maxDepth, chainInfo), heightAt(minDepth, chainInfo)];
+  const query = { minHeight, maxHeight, ...rewardsTo(book, payees) };
+  oldRewards.requireListable(query);
+  const rewards = yield* filterSteps(oldRewards.newestFirst(query), (wtx) => !oldRewards.isLoaded(wtx));
+  const oldCoins = yield* mapSteps(rewards.reverse(), rewardCoin);
+  return yield* unspentAmong(view, [...oldCoins, ...txStore.unspentCoins()]);
+}
+
+/** One of `coinsOf`. */
+export function coinAt(view: CoinView, outpoint: string): Coin | undefined {
+  const coin = view.txStore.coin(outpoint);
+  return coin && runToEnd(unspentAmong(view, [coin]))[0];
+}
+
+export function* lockedCoinsOf(view: CoinView): Steps<Coin[]> {
+  const { txStore, locked } = view;
+  const { oldRewards } = txStore;
+  const found = yield* mapSteps(locked, (outpoint) => oldRewards.find(parentOf(outpoint)));
+  const rewards = found.flatMap((wtx) => (wtx && !oldRewards.isLoaded(wtx) ? rewardCoin(wtx) : []));
+  return (yield* unspentAmong(view, [...rewards, ...txStore.unspentCoins()])).filter((coin) => coin.locked);
+}
+
+export function* trustedAmountsOf(view: CoinView, minDepth: number): Steps<TrustedAmount[]> {
+  const { txStore, chainInfo, book } = view;
+  const coins = yield* unspentAmong(view, txStore.unspentCoins());
+  const rewards = txStore.oldRewards.balances(heightAt(minDepth, chainInfo)).map(({ owner, value }) => ({
+    address: book.addressOf(owner.script),
+    value,
+    reused: isReused(reusedScripts(txStore), { credit: { owner } }),
+  }));
+  return [...rewards, ...coins.filter(({ depth, trusted }) => trusted && depth >= minDepth)];
+}
+
+function* unspentAmong(view: CoinView, coins: Iterable<OwnCoin>): Steps<Coin[]> {
   const { txStore, chainInfo } = view;
   const trust = new TrustCache(txStore, chainInfo);
   const reused = reusedScripts(txStore);
-  const all = yield* mapSteps(txStore.unspentCoins(), (coin) => {
+  const all = yield* mapSteps(coins, (coin) => {
     const status = coinStatusOf(txStore, coin, chainInfo, trust);
     if (status === "spent" || status === "none") return undefined;
     return coinOf(view, coin, status === "confirmed" || status === "change", isReused(reused, coin));

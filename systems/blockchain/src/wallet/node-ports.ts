@@ -1,5 +1,5 @@
 /** Adapts the node's `Chain` and `Mempool` to `WalletChain` and `WalletPool`, the interfaces that wallets use. */
-import type { BlockHolder, Chain, HistoryItem, Page, PageOptions, ScriptSummary } from "../chain/types.ts";
+import type { BlockHolder, Chain, Page, PageOptions, ScriptSummary } from "../chain/types.ts";
 import { bumpFee } from "../mempool/fees/ancestors.ts";
 import type { Mempool } from "../mempool/types.ts";
 import { outPointKey, txid as txidOf } from "../primitives/transaction.ts";
@@ -26,7 +26,13 @@ export function walletChain(chain: Chain): WalletChain {
       if (await lacksHistory(chain, script, fromHeight)) throw prunedError();
     },
     historyMatchesCoins: (script, fromHeight) => historyMatchesCoins(chain, script, fromHeight),
-    heightSince: (seconds) => heightSince(chain, seconds),
+    heightSince: (seconds) => chain.heightSince(seconds),
+    rewards: {
+      index: chain.rewards,
+      paymentsOf: async function* (script, first, last) {
+        for await (const txid of chain.rewards.othersOf(script, first, last)) yield* await confirmedOf(chain, txid);
+      },
+    },
   };
 }
 
@@ -94,14 +100,8 @@ async function unspentInHistory(chain: Chain, script: Buffer, fromHeight: number
   return paid;
 }
 
-/** Looks at all blocks, since the time of a block may be lower than that of its parent. */
-function heightSince(chain: Chain, seconds: number): number {
-  let height = 0;
-  while (height <= chain.tip.height && chain.at(height)!.time < seconds) height++;
-  return height;
-}
-
-const historyPages = (chain: Chain, script: Buffer) => pagesOf((options) => chain.scriptHistory(script, options));
+const historyPages = (chain: Chain, script: Buffer, fromHeight = 0) =>
+  pagesOf((options) => chain.scriptHistory(script, { ...options, fromHeight }));
 
 async function* pagesOf<T>(read: (options: PageOptions) => Promise<Page<T>>): AsyncGenerator<readonly T[]> {
   let cursor: string | undefined;
@@ -113,20 +113,17 @@ async function* pagesOf<T>(read: (options: PageOptions) => Promise<Page<T>>): As
 }
 
 async function* historyOf(chain: Chain, script: Buffer, fromHeight: number): AsyncGenerator<ConfirmedTransaction> {
-  for await (const items of historyPages(chain, script)) {
-    for (const item of items) {
-      const confirmed = item.height >= fromHeight ? await confirmedOf(chain, item) : undefined;
-      if (confirmed) yield confirmed;
-    }
-  }
+  if (fromHeight > chain.tip.height) return;
+  for await (const items of historyPages(chain, script, Math.max(0, fromHeight)))
+    for (const { txid } of items) yield* await confirmedOf(chain, txid);
 }
 
-/** Undefined if the transaction's block has left the chain meanwhile. An event reports that. */
-async function confirmedOf(chain: Chain, { txid }: HistoryItem): Promise<ConfirmedTransaction | undefined> {
+/** Empty if the transaction's block has left the chain meanwhile. An event reports that. */
+async function confirmedOf(chain: Chain, txid: Buffer): Promise<readonly ConfirmedTransaction[]> {
   const found = await chain.transaction(txid);
-  if (!found) return undefined;
+  if (!found) return [];
   const { tx, entry, position } = found;
-  return { transaction: tx, height: entry.height, blockHash: entry.hash, blockTime: entry.time, index: position };
+  return [{ transaction: tx, height: entry.height, blockHash: entry.hash, blockTime: entry.time, index: position }];
 }
 
 /** Reject reasons that are only temporary. The wallet may keep such a payment and rebroadcast it later. */

@@ -1,4 +1,5 @@
 /** What a wallet needs from the node, and nothing more. The node passes adapters; tests pass a simple chain. */
+import type { RewardIndex } from "../chain/reward-types.ts";
 import type { Block } from "../primitives/block.ts";
 import type { OutPoint, Transaction } from "../primitives/transaction.ts";
 import type { Steps } from "../time-slices.ts";
@@ -37,6 +38,12 @@ export interface WalletChain {
   historyMatchesCoins?(script: Buffer, fromHeight: number): Promise<boolean>;
   /** The height of the first block with this time or a later one. One above the tip if there is none. */
   heightSince(seconds: number): number;
+  /** Without it, a wallet keeps all its mining rewards in memory. */
+  readonly rewards?: {
+    readonly index: RewardIndex;
+    /** The transactions that `RewardIndex.othersOf` names. */
+    paymentsOf(script: Buffer, first: number, last: number): AsyncIterable<ConfirmedTransaction>;
+  };
 }
 
 export type PoolEvent =

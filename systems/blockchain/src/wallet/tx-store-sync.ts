@@ -2,7 +2,7 @@
  * Keeps a wallet's transactions and coins (its `TxStore`) in sync with the chain and the mempool.
  *
  * The history is not stored. It is read from the chain's script index whenever a wallet is loaded. So a restarted
- * wallet, a rescanned one and one that was always running show the same.
+ * wallet, a rescanned one and one that was always running show the same. Old mining rewards are not even read.
  *
  * Blocks may come and go during a scan. Their events are queued and applied afterwards. This gives the right result
  * whenever each script's history was read: connecting a known block changes nothing, nor does disconnecting an unknown
@@ -14,9 +14,10 @@ import { inSlices, type Steps, sortSteps, TimeSlicer } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { conflictsOf } from "./conflicts.ts";
 import type { Branch, KeyPool, OwnedScript } from "./keys/key-pool.ts";
-import type { ChainEvent, ConfirmedTransaction, PoolEvent, WalletChain, WalletPool } from "./ports.ts";
-import { type TxChange, TxStore } from "./tx-store/tx-store.ts";
-import { noNote, type TxNote, type WalletTx } from "./tx-store/wallet-tx.ts";
+import type { ChainEvent, ConfirmedTransaction, PoolEvent, WalletPool } from "./ports.ts";
+import { RewardSync, type RewardSyncOptions } from "./reward-sync.ts";
+import { TxStore } from "./tx-store/tx-store.ts";
+import { noNote, type TxChange, type TxNote, type WalletTx } from "./tx-store/wallet-tx.ts";
 import type { Scan } from "./types.ts";
 
 /** What the wallet file remembers about a transaction that is in no block. */
@@ -26,8 +27,7 @@ export interface UnconfirmedRecord {
   readonly abandoned: boolean;
 }
 
-export interface TxStoreSyncOptions {
-  readonly chain: WalletChain;
+export interface TxStoreSyncOptions extends RewardSyncOptions {
   readonly pool: WalletPool;
   readonly keyPool: KeyPool;
   readonly now: () => number;
@@ -50,6 +50,7 @@ const MAX_SCANS = 10;
 
 export class TxStoreSync {
   readonly #options: TxStoreSyncOptions;
+  readonly #rewards: RewardSync;
   #txStore: TxStore;
   #height: number;
   /** The events since the current scan began. Undefined while no scan runs. */
@@ -64,6 +65,7 @@ export class TxStoreSync {
 
   constructor(options: TxStoreSyncOptions) {
     this.#options = options;
+    this.#rewards = new RewardSync(options, () => (this.scanning || this.#stopped ? undefined : this.#txStore));
     this.#txStore = this.#newTxStore();
     this.#height = options.chain.tip().height;
   }
@@ -151,17 +153,19 @@ export class TxStoreSync {
     }
   }
 
-  /** Returns false if too many events came meanwhile. */
+  /** Returns false if too many events came meanwhile, or a reorg reached the old rewards. */
   async #scanOnce(range: HeightRange, unconfirmedRecords: () => readonly UnconfirmedRecord[]): Promise<boolean> {
     this.#queued = [];
     const { height } = this.#options.chain.tip();
-    const [history, txStore] = [await this.#readHistory(range), this.#newTxStore()];
-    await inSlices(replayAll(txStore, history));
+    const txStore = this.#newTxStore();
+    await inSlices(replayAll(txStore, await this.#readHistory(range, txStore, this.#rewards.oldHeight(height))));
     const { chain, keyPool } = this.#options;
     const unconfirmed = unconfirmedRecords().map(({ transaction }) => transaction);
     const conflicts = await conflictsOf(chain, (script) => keyPool.ownerOf(script) !== undefined, unconfirmed);
     this.#throwIfAborted();
-    if (this.#queued.length > MAX_QUEUED) return false;
+    const isDeep = ({ of, event }: QueuedEvent): boolean =>
+      of === "chain" && event.kind === "disconnected" && event.height <= txStore.oldRewards.height;
+    if (this.#queued.length > MAX_QUEUED || this.#queued.some(isDeep)) return false;
 
     // Ask again: payments may have been abandoned or discarded, or have lost their block meanwhile.
     for (const { transaction, ...facts } of unconfirmedRecords()) txStore.restore(transaction, facts);
@@ -182,10 +186,10 @@ export class TxStoreSync {
 
   /**
    * All transactions that the index has for our scripts, in the order of the chain. A transaction can make the key pool
-   * add scripts, which are then looked up too.
+   * add scripts, which are then looked up too. Rewards up to `oldHeight` may go straight to `txStore` instead.
    */
-  async #readHistory(range: HeightRange): Promise<ConfirmedTransaction[]> {
-    const { chain, keyPool, now } = this.#options;
+  async #readHistory(range: HeightRange, txStore: TxStore, oldHeight: number): Promise<ConfirmedTransaction[]> {
+    const { keyPool, now } = this.#options;
     const sinceMs = this.#scan?.sinceMs ?? now();
     const history = new Map<string, ConfirmedTransaction>();
     const slicer = new TimeSlicer();
@@ -196,11 +200,12 @@ export class TxStoreSync {
         this.#scan = { sinceMs, progress: scannedScripts++ / keyPool.size };
         if (slicer.isOver) await slicer.next();
         await this.#requireHistory(owned, first);
-        for await (const confirmed of chain.historyOf(owned.script, first)) {
+        for await (const confirmed of this.#rewards.historyOf(txStore, owned, first, oldHeight)) {
           this.#throwIfAborted();
           keyPool.markUsed(owned);
           history.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
         }
+        if (txStore.oldRewards.has(owned)) keyPool.markUsed(owned);
         this.#throwIfAborted();
       }
     }
@@ -243,9 +248,10 @@ export class TxStoreSync {
   }
 
   #newTxStore(): TxStore {
-    const { keyPool, now } = this.#options;
+    const { chain, keyPool, now } = this.#options;
     return new TxStore({
       now,
+      rewards: chain.rewards?.index,
       ownerOf: (script) => keyPool.ownerOf(script),
       noteOf: (key) => this.#storedNotes.get(key),
       onPaid: (owned) => {
@@ -267,7 +273,13 @@ export class TxStoreSync {
 
   #applyChain({ kind, block, height, hash }: ChainEvent): TxChange[] {
     this.#height = kind === "connected" ? height : height - 1;
-    return kind === "connected" ? this.#txStore.connect(block, height, hash) : this.#txStore.disconnect(block, hash);
+    if (kind === "disconnected") {
+      this.#rewards.beforeDisconnect(this.#txStore, height);
+      return this.#txStore.disconnect(block, hash);
+    }
+    const changes = this.#txStore.connect(block, height, hash);
+    this.#rewards.afterConnect(height);
+    return changes;
   }
 
   #applyPool(event: PoolEvent): TxChange[] {

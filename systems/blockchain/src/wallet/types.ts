@@ -130,6 +130,27 @@ export interface WalletTransaction {
   readonly outputs: number;
 }
 
+/** Which addresses a caller cares about. It only saves reading their old mining rewards: the caller must still filter. */
+export type PayeeFilter = (payee: Pick<Coin, "script" | "address" | "label">) => boolean;
+
+/** Old mining rewards that don't match are left out. Other coins are listed in any case. */
+export interface CoinQuery {
+  readonly minDepth?: number;
+  readonly maxDepth?: number;
+  readonly payees?: PayeeFilter | undefined;
+}
+
+export interface HistoryQuery {
+  /** Our own change has entries only with this, or if it has a label. */
+  readonly withChange?: boolean;
+  /** Transactions in blocks up to this height are left out. */
+  readonly afterHeight?: number;
+  readonly payees?: PayeeFilter | undefined;
+}
+
+/** An amount that counts towards the trusted balance: one coin, or the old mining rewards of an address. */
+export type TrustedAmount = Pick<Coin, "address" | "value" | "reused">;
+
 export interface AddressRecord {
   readonly address: string;
   readonly label: string | undefined;

@@ -3,19 +3,19 @@
  * payments, and `AddressBook` holds the labels. Each lasting change saves the wallet's whole record in the wallet file.
  */
 import { hashFromText, hashKey, hashText } from "../primitives/hash.ts";
+import { type OutPoint, outPointKey } from "../primitives/transaction.ts";
 import { inSlices, type Steps } from "../time-slices.ts";
 import { WalletError } from "../wallet-error.ts";
 import { AddressBook } from "./address-book.ts";
 import type { Wallet } from "./api.ts";
 import { CoinLocks } from "./coin-locks.ts";
-import { coinsOf } from "./coins.ts";
+import { type CoinView, coinAt, coinsOf, lockedCoinsOf, trustedAmountsOf } from "./coins.ts";
 import type { WalletDependencies } from "./dependencies.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
 import type { DescriptorRequest } from "./import/plan.ts";
-import { descriptorOf } from "./keys/derived-descriptor.ts";
 import { keyInfo, listDescriptors } from "./keys/key-info.ts";
-import { solutionOf } from "./keys/key-pool.ts";
+import { scriptInfo } from "./keys/script-info.ts";
 import { addMissedAccount, branchFor, missedAccounts } from "./new-address.ts";
 import { Passphrase } from "./passphrase.ts";
 import { Rebroadcaster } from "./rebroadcaster.ts";
@@ -29,25 +29,17 @@ import type { SpendView } from "./spend/spender.ts";
 import { fromStoredTransaction, notesFrom, outpointOf } from "./stored.ts";
 import { balancesOf, type ChainInfo } from "./tx-store/balance.ts";
 import { addressGroups } from "./tx-store/groups.ts";
-import { entriesAfter, entriesBetween, entriesOf, type HistoryContext, transactionOf } from "./tx-store/history.ts";
+import {
+  entriesAfter,
+  entriesBetween,
+  entriesNewestFirst,
+  type HistoryContext,
+  transactionOf,
+} from "./tx-store/history.ts";
 import { paidOwners, reusedScripts } from "./tx-store/reuse.ts";
-import type { TxChange } from "./tx-store/tx-store.ts";
+import type { TxChange } from "./tx-store/wallet-tx.ts";
 import { TxStoreSync, type UnconfirmedRecord, unconfirmedRecordsOf } from "./tx-store-sync.ts";
-import type {
-  AddressRecord,
-  AddressType,
-  Balances,
-  Coin,
-  HistoryEntry,
-  LabelledAddress,
-  Payment,
-  ScriptInfo,
-  SendOptions,
-  SentPayment,
-  WalletDescriptor,
-  WalletInfo,
-  WalletTransaction,
-} from "./types.ts";
+import type * as types from "./types.ts";
 
 export class ChainWallet implements Wallet {
   readonly name: string;
@@ -131,12 +123,13 @@ export class ChainWallet implements Wallet {
     };
   }
 
-  get #view(): SpendView & { readonly scanning: boolean } {
+  get #view(): SpendView & CoinView & { readonly scanning: boolean } {
     const { txStore, scanning } = this.#txStoreSync;
     return {
       config: this.#deps.config,
       txStore,
       chainInfo: this.#chainInfo,
+      book: this.#book,
       locked: this.#locks.all,
       avoidReuse: this.#avoidReuse,
       defaultFeeRate: this.#defaultFeeRate,
@@ -144,7 +137,7 @@ export class ChainWallet implements Wallet {
     };
   }
 
-  info(): WalletInfo {
+  info(): types.WalletInfo {
     const { keychain, keyPool, record } = this.#deps;
     const { txStore, height, scanning, scan } = this.#txStoreSync;
     return {
@@ -163,7 +156,7 @@ export class ChainWallet implements Wallet {
     };
   }
 
-  balances(): Balances {
+  balances(): types.Balances {
     const { txStore } = this.#txStoreSync;
     return balancesOf(txStore, this.#chainInfo, this.#avoidReuse ? reusedScripts(txStore) : undefined);
   }
@@ -175,59 +168,79 @@ export class ChainWallet implements Wallet {
       this.#txStoreSync.txStore === txStore && txStore.version === version && this.#txStoreSync.height === height;
   }
 
-  coins(): Steps<readonly Coin[]> {
-    return coinsOf({ ...this.#view, book: this.#book });
+  coins(query?: types.CoinQuery): Steps<readonly types.Coin[]> {
+    return coinsOf(this.#view, query);
   }
 
-  history({ withChange = false, afterHeight = -1 } = {}): Steps<readonly HistoryEntry[]> {
-    return entriesAfter(this.#historyContext, afterHeight, withChange ? "all" : "labelled");
+  coin(outpoint: OutPoint): types.Coin | undefined {
+    return coinAt(this.#view, outPointKey(outpoint));
   }
 
-  *historyNewestFirst(): Iterable<HistoryEntry> {
-    const context = this.#historyContext;
-    for (const wtx of [...context.txStore.wtxs()].reverse()) yield* entriesOf(context, wtx).reverse();
+  lockedCoins(): Steps<readonly types.Coin[]> {
+    return lockedCoinsOf(this.#view);
   }
 
-  historyPage(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number } {
+  trustedAmounts(minDepth: number): Steps<readonly types.TrustedAmount[]> {
+    return trustedAmountsOf(this.#view, minDepth);
+  }
+
+  history({
+    withChange = false,
+    afterHeight = -1,
+    payees,
+  }: types.HistoryQuery = {}): Steps<readonly types.HistoryEntry[]> {
+    return entriesAfter(this.#historyContext, afterHeight, withChange ? "all" : "labelled", payees);
+  }
+
+  historyNewestFirst(payees?: types.PayeeFilter): Iterable<types.HistoryEntry> {
+    return entriesNewestFirst(this.#historyContext, payees);
+  }
+
+  historyPage(
+    skip: number,
+    count: number,
+  ): { readonly entries: readonly types.HistoryEntry[]; readonly total: number } {
     const context = this.#historyContext;
     return { entries: entriesBetween(context, skip, count), total: context.txStore.timeline.entryCount };
   }
 
-  transaction(txid: string): WalletTransaction | undefined {
+  transaction(txid: string): types.WalletTransaction | undefined {
     const hash = hashFromText(txid);
     const wtx = hash && this.#txStoreSync.txStore.wtx(hashKey(hash));
     return wtx && transactionOf(this.#historyContext, wtx);
   }
 
-  async newAddress(options: { label?: string | undefined; type?: AddressType | undefined } = {}): Promise<string> {
+  async newAddress(
+    options: { label?: string | undefined; type?: types.AddressType | undefined } = {},
+  ): Promise<string> {
     const address = await this.#handOut(options.type ?? this.#deps.config.addressType ?? "bech32", false);
     if (options.label) this.#book.label(address, options.label);
     await this.#save();
     return address;
   }
 
-  async newChangeAddress(type?: AddressType): Promise<string> {
+  async newChangeAddress(type?: types.AddressType): Promise<string> {
     const { changeType, addressType = "bech32" } = this.#deps.config;
     const address = await this.#handOut(type ?? changeType ?? addressType, true);
     await this.#save();
     return address;
   }
 
-  async #handOut(type: AddressType, isChange: boolean): Promise<string> {
+  async #handOut(type: types.AddressType, isChange: boolean): Promise<string> {
     const branch = await branchFor({ ...this.#deps, txStoreSync: this.#txStoreSync }, type, isChange);
     return this.#book.addressOf(this.#deps.keyPool.handOut(branch).script)!;
   }
 
-  addresses(): Steps<readonly AddressRecord[]> {
+  addresses(): Steps<readonly types.AddressRecord[]> {
     return this.#book.records(paidOwners(this.#txStoreSync.txStore));
   }
 
-  address(address: string): AddressRecord | undefined {
+  address(address: string): types.AddressRecord | undefined {
     const owned = this.#book.find(address);
     return owned && this.#book.recordOf(owned, paidOwners(this.#txStoreSync.txStore));
   }
 
-  labelled(): Steps<readonly LabelledAddress[]> {
+  labelled(): Steps<readonly types.LabelledAddress[]> {
     return this.#book.labelled();
   }
 
@@ -235,22 +248,9 @@ export class ChainWallet implements Wallet {
     return this.#book.listedLabelOf(address);
   }
 
-  script(script: Buffer): ScriptInfo | undefined {
-    const { keyPool, config } = this.#deps;
-    const owned = keyPool.ownerOf(script);
-    if (!owned) return undefined;
-    const { text: parent, timestamp } = owned.branch;
-    return {
-      parent,
-      timestamp,
-      // Getters, because each costs a key derivation, and long lists need only `parent`.
-      get descriptor() {
-        return descriptorOf(owned, config.network);
-      },
-      get solution() {
-        return solutionOf(owned);
-      },
-    };
+  script(script: Buffer): types.ScriptInfo | undefined {
+    const owned = this.#deps.keyPool.ownerOf(script);
+    return owned && scriptInfo(owned, this.#deps.config.network);
   }
 
   owns(script: Buffer): boolean {
@@ -272,7 +272,7 @@ export class ChainWallet implements Wallet {
   }
 
   async lockCoins(
-    coins: readonly Pick<Coin, "txid" | "vout">[],
+    coins: readonly Pick<types.Coin, "txid" | "vout">[],
     locked: boolean,
     persistent = this.persistsCoinLocks,
   ): Promise<void> {
@@ -289,11 +289,11 @@ export class ChainWallet implements Wallet {
     return this.#save();
   }
 
-  send(payments: readonly Payment[], options: SendOptions = {}): Promise<SentPayment> {
+  send(payments: readonly types.Payment[], options: types.SendOptions = {}): Promise<types.SentPayment> {
     return this.payer.send(payments, options);
   }
 
-  bumpFee(txid: string, options: BumpOptions = {}): Promise<SentPayment & { readonly oldFee: number }> {
+  bumpFee(txid: string, options: BumpOptions = {}): Promise<types.SentPayment & { readonly oldFee: number }> {
     return this.payer.bump(txid, options);
   }
 
@@ -332,7 +332,7 @@ export class ChainWallet implements Wallet {
     return this.#passphrase.change(old, fresh);
   }
 
-  descriptors(): readonly WalletDescriptor[] {
+  descriptors(): readonly types.WalletDescriptor[] {
     const { keyPool, keychain, config } = this.#deps;
     return listDescriptors(keyPool, keychain, config.network.coinType);
   }
@@ -362,7 +362,7 @@ export class ChainWallet implements Wallet {
     const sources = { ...this.#deps, txStoreSync: this.#txStoreSync };
     for (const account of missedAccounts(sources)) await addMissedAccount(sources, account, fromHeight);
     await this.#txStoreSync.rescan({ first: fromHeight, last: toHeight });
-    for (const wtx of this.#txStoreSync.txStore.wtxs()) lowerBirthdaysFor(this.#deps.keyPool, wtx, fromHeight);
+    for (const wtx of this.#txStoreSync.txStore.withFirstRewards()) lowerBirthdaysFor(sources.keyPool, wtx, fromHeight);
     await this.#save();
   }
 

@@ -1,6 +1,7 @@
 /** Which blocks are fetched next, towards a branch that replaces a long part of the active one. */
 import { expect, it } from "vitest";
 import { missingBlocks } from "../../src/chain/navigation.ts";
+import { HeaderArchive } from "../../src/chain/store/header-archive.ts";
 import { Entry } from "../../src/chain/tree/entry.ts";
 import { HeaderTree } from "../../src/chain/tree/tree.ts";
 import { genesis, makeLine } from "./support/blocks.ts";
@@ -15,7 +16,7 @@ function plant(tree: HeaderTree, length: number): Entry[] {
 }
 
 function treeOfHeight(height: number): HeaderTree {
-  const tree = new HeaderTree(new Entry(genesis.header, undefined));
+  const tree = new HeaderTree(new Entry(genesis.header, undefined), new HeaderArchive(undefined, 0));
   tree.blockStored(tree.genesis, 1);
   tree.setActive(tree.genesis);
   for (const entry of plant(tree, height)) {

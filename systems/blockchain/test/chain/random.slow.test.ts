@@ -21,8 +21,15 @@ const dir = tempDir(beforeEach, afterEach);
 let chain: NodeChain;
 
 const open = () =>
-  // A small cache, so that coins are also read from disk.
-  openChain({ dir, network: regtest, rules: simpleRules, coinCacheBytes: 4_000, diskReserveBytes: 0 });
+  // Little memory, so that coins and headers are also read from disk.
+  openChain({
+    dir,
+    network: regtest,
+    rules: simpleRules,
+    coinCacheBytes: 4_000,
+    recentHeaders: 1,
+    diskReserveBytes: 0,
+  });
 beforeEach(async () => {
   chain = await open();
 });

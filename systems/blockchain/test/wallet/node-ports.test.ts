@@ -16,6 +16,7 @@ it.each([
   ["a kept payment whose spend is pruned", false, [payment], []],
 ])("whether the history explains the coins after %s: %s", async (_, expected, kept, heights) => {
   const chain = walletChain({
+    tip: { height: 5 },
     scriptHistory: async () => ({ items: kept.map((tx) => ({ txid: txid(tx), height: 5 })) }),
     transaction: async (id) => ({ tx: kept.find((tx) => txid(tx).equals(id)), entry: {} }),
     scriptCoins: async () => ({ items: heights.map((height) => ({ outpoint, coin: { height } })) }),

@@ -145,7 +145,8 @@ export class CoinSet {
 
   #replace(key: string, coin: Coin | undefined): void {
     this.#evict(key);
-    if (coin) this.#addToCache(key, coin);
+    // Rewards are spent late or never. They alone would fill the cache of an idle node.
+    if (coin && !coin.isCoinbase) this.#addToCache(key, coin);
   }
 
   #addToCache(key: string, coin: Coin): Coin {

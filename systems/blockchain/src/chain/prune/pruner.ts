@@ -2,6 +2,7 @@
  * Prunes blocks, the lowest first, each in one atomic write. After a crash, the lowest kept block shows how far pruning
  * came, so nothing needs repair.
  */
+import { bisect } from "../../bisect.ts";
 import { type Block, blockTotalSize } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { outPointKey, type Transaction, txid } from "../../primitives/transaction.ts";
@@ -31,12 +32,12 @@ const COMPACTED_PARTS = 16;
 export class Pruner {
   readonly #deps: PrunerDependencies;
   readonly #holders = new Set<BlockHolder>();
-  #lastPrunedHeight = 0;
+  #lastPrunedHeight: number;
 
   constructor(deps: PrunerDependencies) {
     this.#deps = deps;
-    for (let at = deps.tree.at(1); at && isPruned(at); at = deps.tree.at(at.height + 1))
-      this.#lastPrunedHeight = at.height;
+    const { tree } = deps;
+    this.#lastPrunedHeight = bisect(1, tree.tip.height + 1, (height) => !isPruned(tree.at(height) as Entry)) - 1;
   }
 
   /** The height of the last pruned block. 0 if none is pruned: genesis always stays. */
@@ -61,7 +62,11 @@ export class Pruner {
     if (height > end) return undefined;
     const rows: Operation[] = [formatRow];
     let freed = 0;
-    const pruned = (await store.hashesAt(height)).flatMap((hash) => tree.get(hashKey(hash)) ?? []).filter(isStored);
+    const pruned: Entry[] = [];
+    for await (const { hash } of store.headerIds(height, height + 1)) {
+      const entry = tree.get(hashKey(hash));
+      if (entry?.hasBlock) pruned.push(entry);
+    }
     for (const entry of pruned) {
       const block = (await store.block(entry)) as Block;
       const sizeBytes = blockTotalSize(block);
@@ -83,8 +88,6 @@ export class Pruner {
     return freed;
   }
 }
-
-const isStored = ({ hasBlock }: Entry): boolean => hasBlock;
 
 /** Returns a predicate for the transactions that a holder, such as a wallet, keeps from pruning. */
 function retentionFilterOf(holders: readonly BlockHolder[]): (tx: Transaction, coins: readonly Coin[]) => boolean {

@@ -10,9 +10,10 @@ import type { Database, Operation } from "./database.ts";
 import {
   blockKey,
   endOf,
-  hashOfHeaderKey,
+  type HeaderId,
   headerKey,
-  headersAt,
+  headersBetween,
+  idOfHeaderKey,
   keptTransactionKey,
   META_KEYS,
   TABLES,
@@ -98,21 +99,24 @@ export class ChainStore {
     return this.#record(entry).prunedBytes ?? (await this.rawBlock(entry))?.length;
   }
 
-  /** The hashes of all headers at a height, whatever their branch. */
-  async hashesAt(height: number): Promise<Buffer[]> {
-    const hashes: Buffer[] = [];
-    for await (const batch of this.database.scan(headersAt(height)))
-      hashes.push(...batch.map(([key]) => hashOfHeaderKey(key)));
-    return hashes;
+  /** All headers from the height `from` to below `to`, whatever their branch. */
+  async *headerIds(from: number, to: number, table = TABLES.headers): AsyncIterable<HeaderId> {
+    for await (const batch of this.database.scan(headersBetween(from, to, table)))
+      for (const [key] of batch) yield idOfHeaderKey(key);
   }
 
   async tipHash(): Promise<Buffer | undefined> {
     return this.database.get(META_KEYS.tip);
   }
 
-  /** All headers, parents before children. */
-  async *headers(): AsyncIterable<HeaderRecord> {
-    const range = { gte: TABLES.headers, lt: endOf(TABLES.headers) };
+  /** All headers except the active branch below this height, parents before children. May include some of those. */
+  async *headers(archivedCount: number): AsyncIterable<HeaderRecord> {
+    for await (const { height, hash } of this.headerIds(0, archivedCount, TABLES.sideHeaders)) {
+      // Version 0.2.0 forgets a header without deleting this row.
+      const bytes = this.database.getSync(headerKey(height, hash));
+      if (bytes) yield decodeHeaderRecord(bytes);
+    }
+    const range = { gte: headerKey(archivedCount, Buffer.alloc(0)), lt: endOf(TABLES.headers) };
     for await (const batch of this.database.scan(range)) {
       for (const [, value] of batch) yield decodeHeaderRecord(value);
     }
@@ -156,7 +160,15 @@ export function* prunedRows(entry: Entry, header: BlockHeader, prunedBytes: numb
   yield { type: "del", key: undoKey(entry.hash) };
 }
 
-export const forgetHeader = (entry: Entry): Operation => ({ type: "del", key: headerKey(entry.height, entry.hash) });
+/** Lets a start find a header at an archived height without reading all others. */
+export const sideHeaderRow = ({ height, hash }: HeaderId): Operation => ({
+  type: "put",
+  key: headerKey(height, hash, TABLES.sideHeaders),
+  value: Buffer.alloc(0),
+});
+
+export const forgetHeader = ({ height, hash }: HeaderId): Operation[] =>
+  [TABLES.headers, TABLES.sideHeaders].map((table) => ({ type: "del", key: headerKey(height, hash, table) }));
 
 /** The rows that store a block, and its header's row, which records that the block is stored. */
 export function* blockRows(entry: Entry, block: Block): Generator<Operation> {

@@ -14,6 +14,12 @@ const table = (letter: string): Buffer => Buffer.from(letter, "latin1");
 export const TABLES = {
   /** From height and hash to header, flags and transaction count. Sorted by height, so parents are read first. */
   headers: table("h"),
+  /** From height to hash, total work and the like, for the old part of the active chain. See `header-archive.ts`. */
+  archived: table("i"),
+  /** From hash to height, for the same headers. */
+  heights: table("j"),
+  /** Height and hash, without a value. Lists the headers of other branches at archived heights. */
+  sideHeaders: table("l"),
   /** From hash to serialized block. */
   blocks: table("b"),
   /** From hash to the coins that the block spent. */
@@ -26,6 +32,10 @@ export const TABLES = {
   history: table("s"),
   /** Script, transaction id and output index, without a value. Lists the coins of a script. */
   scriptCoins: table("o"),
+  /** From script to the end of its `RewardIndex`, and from script and number to a reward. */
+  rewards: table("w"),
+  /** Like `history`, for the transactions of these scripts that are no rewards. */
+  nonRewards: table("W"),
   /** From script to balance and counts. */
   summaries: table("a"),
   /** From transaction id to a transaction of a pruned block, with the coins that it spent. Wallets need these. */
@@ -41,6 +51,8 @@ export const TABLES = {
 export const META_KEYS = {
   tip: Buffer.from("!tip", "latin1"),
   format: Buffer.from("!format", "latin1"),
+  /** The number of archived heights. */
+  archived: Buffer.from("!archived", "latin1"),
   /** See `coins/sums.ts`. */
   coinSums: Buffer.from("!sums", "latin1"),
   /** The snapshot that the node started from, until all blocks before it are checked. */
@@ -64,12 +76,20 @@ function keyOf(table: Buffer, hash: Buffer, moreBytes = 0): Buffer {
   return key;
 }
 
-export function headerKey(height: number, hash: Buffer): Buffer {
+export function uint32(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(NUMBER_BYTES);
+  bytes.writeUInt32BE(value);
+  return bytes;
+}
+
+export function headerKey(height: number, hash: Buffer, table = TABLES.headers): Buffer {
   const key = Buffer.allocUnsafe(1 + NUMBER_BYTES + hash.length);
-  key[0] = TABLES.headers[0]!;
+  key[0] = table[0]!;
   key.set(hash, key.writeUInt32BE(height, 1));
   return key;
 }
+export const archivedKey = (height: number): Buffer => keyOf(TABLES.archived, uint32(height));
+export const heightKey = (hash: Buffer): Buffer => keyOf(TABLES.heights, hash);
 export const blockKey = (hash: Buffer): Buffer => keyOf(TABLES.blocks, hash);
 export const undoKey = (hash: Buffer): Buffer => keyOf(TABLES.undo, hash);
 export const transactionKey = (txid: Buffer): Buffer => keyOf(TABLES.transactions, txid);
@@ -77,11 +97,21 @@ export const transactionKey = (txid: Buffer): Buffer => keyOf(TABLES.transaction
 export const assumedScriptKey = (hash: Buffer): Buffer => keyOf(TABLES.assumedScripts, hash);
 export const keptTransactionKey = (txid: Buffer): Buffer => keyOf(TABLES.kept, txid);
 
-export function headersAt(height: number): { readonly gte: Buffer; readonly lt: Buffer } {
-  const gte = headerKey(height, Buffer.alloc(0));
-  return { gte, lt: endOf(gte) };
+/** The keys from the height `from` to below `to`. */
+export const headersBetween = (from: number, to: number, table = TABLES.headers) => ({
+  gte: keyOf(table, uint32(from)),
+  lt: keyOf(table, uint32(to)),
+});
+
+export interface HeaderId {
+  readonly height: number;
+  readonly hash: Buffer;
 }
-export const hashOfHeaderKey = (key: Buffer): Buffer => key.subarray(1 + NUMBER_BYTES);
+
+export const idOfHeaderKey = (key: Buffer): HeaderId => ({
+  height: key.readUInt32BE(1),
+  hash: key.subarray(1 + NUMBER_BYTES),
+});
 
 /**
  * Writes an `outPointKey` into a key. It has 32 characters for the hash and four for the index. The index is
@@ -114,11 +144,18 @@ const SCRIPT_HASH_BYTES = 20;
 export const scriptIndexHash = (script: Buffer): Buffer => sha256(script).subarray(0, SCRIPT_HASH_BYTES);
 
 export const summaryKey = (hash: Buffer): Buffer => keyOf(TABLES.summaries, hash);
-export function historyKey(hash: Buffer, height: number, position: number): Buffer {
-  const key = keyOf(TABLES.history, hash, 2 * NUMBER_BYTES);
+export const rewardsEndKey = (hash: Buffer): Buffer => keyOf(TABLES.rewards, hash);
+export const rewardKey = (hash: Buffer, number: number): Buffer => Buffer.concat([rewardsEndKey(hash), uint32(number)]);
+export function historyKey(hash: Buffer, height: number, position: number, table = TABLES.history): Buffer {
+  const key = keyOf(table, hash, 2 * NUMBER_BYTES);
   key.writeUInt32BE(position, key.writeUInt32BE(height, 1 + hash.length));
   return key;
 }
+/** The keys from the height `from` to below `to`. */
+export const historyBetween = (hash: Buffer, from: number, to: number, table: Buffer) => ({
+  gte: historyKey(hash, from, 0, table),
+  lt: historyKey(hash, to, 0, table),
+});
 export const historyPosition = (bytes: Buffer): { readonly height: number; readonly position: number } => ({
   height: bytes.readUInt32BE(bytes.length - 8),
   position: bytes.readUInt32BE(bytes.length - 4),

@@ -4,6 +4,7 @@ import { sha256 } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction, type Transaction, txid } from "../../primitives/transaction.ts";
 import { eachSteps, ITEMS_PER_STEP, runToEnd, type Steps } from "../../time-slices.ts";
 import { damagedError } from "../errors.ts";
+import type { Reward, RewardsEnd } from "../reward-types.ts";
 import type { Coin, ScriptSummary } from "../types.ts";
 import { nestedCoinLength, readNestedCoin, skipNestedCoin, writeNestedCoin } from "./coins.ts";
 import { type Cursor, readVarint, varintLength, writeVarint } from "./varint.ts";
@@ -44,6 +45,29 @@ export function decodeHeaderRecord(bytes: Buffer): HeaderRecord {
     prunedBytes: isPruned ? bytes.readUInt32LE(RECORD_BYTES) : undefined,
   };
 }
+
+/** What follows from the ancestors of an archived header. */
+export interface ArchivedHeader {
+  readonly hash: Buffer;
+  readonly maxTime: number;
+  readonly chainTransactionCount: number;
+  readonly work: bigint;
+}
+
+/** The hash, the time in 4 bytes, the count in 6, and the work in as many as it takes. */
+export function encodeArchivedHeader({ hash, maxTime, chainTransactionCount, work }: ArchivedHeader): Buffer {
+  const numbers = Buffer.allocUnsafe(10);
+  numbers.writeUIntLE(chainTransactionCount, numbers.writeUInt32LE(maxTime), 6);
+  const digits = work.toString(16);
+  return Buffer.concat([hash, numbers, Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, "hex")]);
+}
+
+export const decodeArchivedHeader = (bytes: Buffer): ArchivedHeader => ({
+  hash: bytes.subarray(0, 32),
+  maxTime: bytes.readUInt32LE(32),
+  chainTransactionCount: bytes.readUIntLE(36, 6),
+  work: BigInt(`0x${bytes.toString("hex", 42)}`),
+});
 
 type SpentCoins = readonly (readonly Coin[])[];
 const CHECKSUM_BYTES = 4;
@@ -137,8 +161,10 @@ export const decodeTxPosition = (bytes: Buffer): TxPosition => ({
   offset: bytes.readUInt32LE(8),
 });
 
-export function encodeSummary(summary: ScriptSummary): Buffer {
-  const numbers = [summary.balance, summary.received, summary.coinCount, summary.transactionCount];
+export const encodeSummary = ({ balance, received, coinCount, transactionCount }: ScriptSummary): Buffer =>
+  encodeVarints([balance, received, coinCount, transactionCount]);
+
+function encodeVarints(numbers: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(numbers.reduce((length, value) => length + varintLength(value), 0));
   let at = 0;
   for (const value of numbers) at = writeVarint(bytes, value, at);
@@ -152,4 +178,24 @@ export function decodeSummary(bytes: Buffer | undefined): ScriptSummary {
   const cursor = { offset: 0 };
   const next = (): number => readVarint(bytes, cursor);
   return { balance: next(), received: next(), coinCount: next(), transactionCount: next() };
+}
+
+/** Three hashes, then five varints. */
+export const encodeReward = ({ txid, wtxid, blockHash, blockTime, height, vout, value, total }: Reward): Buffer =>
+  Buffer.concat([txid, wtxid, blockHash, encodeVarints([blockTime, height, vout, value, total])]);
+
+export function decodeReward(bytes: Buffer): Reward {
+  const cursor = { offset: 96 };
+  const next = (): number => readVarint(bytes, cursor);
+  const [txid, wtxid, blockHash] = [bytes.subarray(0, 32), bytes.subarray(32, 64), bytes.subarray(64, 96)];
+  return { txid, wtxid, blockHash, blockTime: next(), height: next(), vout: next(), value: next(), total: next() };
+}
+
+/** `hash` is that of the block at the end's height. */
+export const encodeRewardsEnd = ({ height, count }: RewardsEnd, hash: Buffer): Buffer =>
+  Buffer.concat([hash, encodeVarints([height, count])]);
+
+export function decodeRewardsEnd(bytes: Buffer): RewardsEnd & { readonly hash: Buffer } {
+  const cursor = { offset: 32 };
+  return { hash: bytes.subarray(0, 32), height: readVarint(bytes, cursor), count: readVarint(bytes, cursor) };
 }

@@ -19,9 +19,34 @@ const IS_INVALID = 4;
 /** Sorts after every real arrival. It is the largest integer that V8 stores without allocating an object. */
 const NOT_ARRIVED = 2 ** 31 - 1;
 
+/** What follows from a header's ancestors. */
+interface Position {
+  readonly key: string;
+  readonly height: number;
+  readonly work: bigint;
+  readonly maxTime: number;
+}
+
+function positionAfter(parent: Entry | undefined, header: BlockHeader): Position {
+  // Reuse the parent's work if the target is the same, as it mostly is: BigInt division is the slowest step here.
+  const grandparent = parent?.bits === header.bits ? parent.parent : undefined;
+  const blockWork = parent && grandparent ? parent.work - grandparent.work : workOf(header.bits);
+  return {
+    key: hashKey(blockHash(header)),
+    height: parent ? parent.height + 1 : 0,
+    work: (parent?.work ?? 0n) + blockWork,
+    maxTime: Math.max(parent?.maxTime ?? 0, header.time),
+  };
+}
+
+/** Where an archived entry finds its ancestors. */
+export interface Ancestors {
+  at(height: number): Entry | undefined;
+}
+
 /**
- * A header in memory. It has what is needed of every header; merkle root and nonce stay on disk. A chain has millions,
- * so each field counts: see `HEADER_BYTES`. Only the tree and the chain may change an entry.
+ * A header in memory. It has what is needed of every header; merkle root and nonce stay on disk. A sync holds hundreds
+ * of thousands, so each field counts: see `HEADER_BYTES`. Only the tree and the chain may change an entry.
  */
 export class Entry implements ChainEntry {
   readonly key: string;
@@ -29,10 +54,12 @@ export class Entry implements ChainEntry {
   readonly version: number;
   /** Stored as a signed 32-bit integer, since V8 would allocate an object for a larger number. */
   readonly #time: number;
+  readonly #maxTime: number;
   readonly #bits: number;
   readonly work: bigint;
-  readonly parent: Entry | undefined;
-  readonly #skip: Entry | undefined;
+  /** The parent; or the archive, since pointers to parents would keep the whole branch in memory. */
+  #previous: Entry | Ancestors | undefined;
+  #skip: Entry | undefined;
   #flags = 0;
   transactionCount = 0;
   chainTransactionCount = 0;
@@ -40,19 +67,36 @@ export class Entry implements ChainEntry {
   /** The order in which blocks became connectable here. Among blocks with equal work, the lowest number wins. */
   arrival = NOT_ARRIVED;
 
-  constructor(header: BlockHeader, parent: Entry | undefined) {
-    this.key = hashKey(blockHash(header));
-    this.height = parent ? parent.height + 1 : 0;
+  constructor(header: BlockHeader, parent: Entry | undefined, position = positionAfter(parent, header)) {
+    this.key = position.key;
+    this.height = position.height;
     this.version = header.version;
     this.#time = header.time | 0;
+    this.#maxTime = position.maxTime | 0;
     this.#bits = header.bits | 0;
-    // Reuse the parent's work if the target is the same, as it mostly is: BigInt division is the slowest step here.
-    const blockWork =
-      parent?.parent && parent.bits === header.bits ? parent.work - parent.parent.work : workOf(header.bits);
-    this.work = (parent?.work ?? 0n) + blockWork;
-    this.parent = parent;
-    this.#skip = parent?.ancestor(skipHeight(this.height));
+    this.work = position.work;
+    this.attach(parent);
     this.isInvalid = parent?.isInvalid ?? false;
+  }
+
+  get parent(): Entry | undefined {
+    return this.#previous instanceof Entry ? this.#previous : this.#previous?.at(this.height - 1);
+  }
+
+  /** An archived entry is on the active branch, and so are all its ancestors. */
+  get isArchived(): boolean {
+    return this.#previous !== undefined && !(this.#previous instanceof Entry);
+  }
+
+  /** Points to its ancestors itself. This undoes `archive`. */
+  attach(parent: Entry | undefined): void {
+    this.#skip = parent?.ancestor(skipHeight(this.height));
+    this.#previous = parent;
+  }
+
+  archive(ancestors: Ancestors): void {
+    this.#previous = ancestors;
+    this.#skip = undefined;
   }
 
   /** Creates a new buffer each time. The entry keeps a string, which takes a third of the memory. */
@@ -62,6 +106,11 @@ export class Entry implements ChainEntry {
 
   get time(): number {
     return this.#time >>> 0;
+  }
+
+  /** The latest time of this header and its ancestors. Unlike `time`, it never decreases along a branch. */
+  get maxTime(): number {
+    return this.#maxTime >>> 0;
   }
 
   get bits(): number {
@@ -98,7 +147,11 @@ export class Entry implements ChainEntry {
   ancestor(height: number): Entry | undefined {
     if (height < 0 || height > this.height) return undefined;
     let entry: Entry = this;
-    while (entry.height > height) entry = (shouldSkip(entry.height, height) ? entry.#skip : entry.parent) as Entry;
+    while (entry.height > height) {
+      const previous = entry.#previous;
+      if (!(previous instanceof Entry)) return previous?.at(height);
+      entry = shouldSkip(entry.height, height) ? (entry.#skip as Entry) : previous;
+    }
     return entry;
   }
 }

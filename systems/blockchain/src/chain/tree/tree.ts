@@ -1,6 +1,7 @@
 /**
- * All headers that this node knows, and which of them could become the tip. This is memory only; the chain writes the
- * decisions to disk.
+ * All headers that this node knows, and which of them could become the tip. The chain writes the decisions to disk.
+ * The old part of the active branch is read from an archive. All other entries are in memory, and only they can become
+ * the tip or invalid: call `restoreFrom` before.
  *
  * Limits: a header costs its sender a proof of work, which is nothing on regtest, and costs this node about 250 bytes.
  * So headers off the active branch are counted. Beyond `maxSideHeaders`, branches without blocks are forgotten to make
@@ -8,10 +9,20 @@
  * headers can be requested again, so a flood can delay an honest branch but never exclude it. The best branch may be at
  * most `maxHeadersAhead` ahead of its blocks, except in a new node that waits for the header of its snapshot.
  */
-import { type Entry, isBetter } from "./entry.ts";
+import { type Ancestors, type Entry, isBetter } from "./entry.ts";
+
+/** The entries of the active branch below the height `count`. */
+export interface ArchivedHeaders extends Ancestors {
+  readonly count: number;
+  get(key: string): Entry | undefined;
+  push(entry: Entry): void;
+  truncate(count: number): void;
+}
 
 export class HeaderTree {
   readonly genesis: Entry;
+  readonly #archive: ArchivedHeaders;
+  /** All entries that are not archived. */
   readonly #entries = new Map<string, Entry>();
   /** Entries without children: the ends of all branches. */
   readonly #leaves = new Set<Entry>();
@@ -19,6 +30,7 @@ export class HeaderTree {
   readonly #candidates = new Set<Entry>();
   /** Blocks that were stored before their parents, by parent. */
   readonly #blocksAwaitingParent = new Map<Entry, Entry[]>();
+  /** The active branch after the archive. */
   readonly #active: Entry[] = [];
   #best: Entry;
   #assumed: Entry | undefined;
@@ -26,14 +38,20 @@ export class HeaderTree {
   /** Blocks given to `prefer` get negative arrival numbers, so that they win ties. The latest gets the lowest. */
   #lastPreferredArrival = 0;
 
-  constructor(genesis: Entry) {
+  constructor(genesis: Entry, archive: ArchivedHeaders) {
     this.genesis = genesis;
+    this.#archive = archive;
     this.#best = genesis;
-    this.#insert(genesis);
+    if (!genesis.isArchived) this.#insert(genesis);
   }
 
+  /** The number of entries in memory. */
   get size(): number {
     return this.#entries.size;
+  }
+
+  get archivedCount(): number {
+    return this.#archive.count;
   }
 
   /** The number of entries that are neither in the active branch nor between it and the best header. */
@@ -55,15 +73,34 @@ export class HeaderTree {
   }
 
   get(key: string): Entry | undefined {
-    return this.#entries.get(key);
+    return this.#entries.get(key) ?? this.#archive.get(key);
   }
 
   at(height: number): Entry | undefined {
-    return this.#active[height];
+    return height < this.archivedCount ? this.#archive.at(height) : this.#active[height - this.archivedCount];
   }
 
   isActive(entry: Entry): boolean {
-    return this.#active[entry.height] === entry;
+    return entry.height < this.archivedCount ? entry.isArchived : this.at(entry.height) === entry;
+  }
+
+  /** Archives the active branch below this height, which must not be above the tip's. */
+  archiveBelow(height: number): void {
+    for (const entry of this.#active.splice(0, height - this.archivedCount)) {
+      this.#entries.delete(entry.key);
+      this.#archive.push(entry);
+    }
+  }
+
+  /** Takes the active branch from this height on out of the archive. */
+  restoreFrom(height: number): void {
+    const entries = Array.from({ length: this.archivedCount - height }, (_, i) => this.at(height + i) as Entry);
+    for (const entry of entries) {
+      entry.attach(entry.parent);
+      this.#entries.set(entry.key, entry);
+    }
+    this.#active.unshift(...entries);
+    this.#archive.truncate(height);
   }
 
   /** The last entry of the active branch that is `entry` or an ancestor of it. */
@@ -77,7 +114,7 @@ export class HeaderTree {
       if (this.isActive(between)) low = middle;
       else [at, high] = [between, middle - 1];
     }
-    return this.#active[low] as Entry;
+    return this.at(low) as Entry;
   }
 
   /** The entry's parent must be in the tree. */
@@ -126,8 +163,9 @@ export class HeaderTree {
 
   /** Moves the tip to its child or to its parent. */
   setTip(entry: Entry): void {
-    if (entry.height === this.#active.length) this.#active.push(entry);
-    else this.#active.length = entry.height + 1;
+    const index = entry.height - this.archivedCount;
+    if (index === this.#active.length) this.#active.push(entry);
+    else this.#active.length = index + 1;
     // While moving away from an invalid tip, the goal may have less work than the current tip. Keep such candidates.
     if (entry.isInvalid) return;
     if (entry.work >= this.#best.work) this.#best = entry;
@@ -138,7 +176,7 @@ export class HeaderTree {
   setActive(tip: Entry): void {
     this.#active.length = 0;
     // Push, then reverse: V8 would turn an array that is filled from its end into a hash table.
-    for (let at: Entry | undefined = tip; at; at = at.parent) this.#active.push(at);
+    for (let at: Entry | undefined = tip; at && !at.isArchived; at = at.parent) this.#active.push(at);
     this.#active.reverse();
     tip.arrival = 0;
     this.rebuild();
@@ -228,7 +266,7 @@ export class HeaderTree {
     for (const leaf of this.#leaves) {
       if (leaf.height < root.height || leaf.ancestor(root.height) !== root) continue;
       const branch: Entry[] = [];
-      for (let at = leaf; !seen.has(at); at = at.parent as Entry) {
+      for (let at = leaf; !seen.has(at) && !at.isArchived; at = at.parent as Entry) {
         seen.add(at);
         branch.push(at);
         if (at === root) break;

@@ -5,6 +5,7 @@
 import type { ChainEntry } from "../../chain/types.ts";
 import type { FilterIndex } from "../../indexes/types.ts";
 import { hashText, zeroHash } from "../../primitives/hash.ts";
+import { inSlices, mapSteps } from "../../time-slices.ts";
 import { LIMITS } from "../limits.ts";
 import type { Handler, NetState } from "../net-state.ts";
 import type { Peer } from "../peer.ts";
@@ -89,10 +90,9 @@ export const onGetFilterCheckpoints: Handler<Bodies["getcfcheckpt"]> = async (ne
   const validated = await validateRequest(net, peer, request);
   if (!validated) return;
   const { stop, filters } = validated;
-  const entries = Array.from(
-    { length: Math.floor(stop.height / CHECKPOINT_EVERY) },
-    (_, i) => net.chain.ancestor(stop, (i + 1) * CHECKPOINT_EVERY) as ChainEntry,
-  );
+  const length = Math.floor(stop.height / CHECKPOINT_EVERY);
+  const heights = Array.from({ length }, (_, i) => (i + 1) * CHECKPOINT_EVERY);
+  const entries = await inSlices(mapSteps(heights, (height) => net.chain.ancestor(stop, height) as ChainEntry));
   const rows = await filters.rows(entries);
   if (rows)
     peer.send({

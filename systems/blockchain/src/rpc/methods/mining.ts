@@ -11,7 +11,7 @@ import { bytesFromHex } from "../../primitives/bytes.ts";
 import { hashFromText, hashText, zeroHash } from "../../primitives/hash.ts";
 import { committedWitness } from "../../primitives/merkle.ts";
 import type { Transaction } from "../../primitives/transaction.ts";
-import { inSlices, mapNestedSteps, type Steps } from "../../time-slices.ts";
+import { inSlices, mapNestedSteps, runToEnd, type Steps } from "../../time-slices.ts";
 import { type RpcContext, type RpcMethod, rpc } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
@@ -86,7 +86,7 @@ function* lookUpOrDecode({ mempool }: RpcContext, text: string): Steps<Transacti
 }
 
 /** Hashes per second: the last blocks' work over their time span. Leaves out genesis, whose time is far older. */
-function networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, height: number): number {
+function* networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, height: number): Steps<number> {
   if (blocks < -1 || blocks === 0)
     throw new RpcError("invalidParameter", "Invalid nblocks. Must be a positive number or -1.");
   if (height < -1 || height > chain.tip.height)
@@ -101,6 +101,7 @@ function networkHashRate({ chain }: Pick<RpcContext, "chain">, blocks: number, h
   for (let entry: ChainEntry | undefined = last; entry && entry.height >= first.height; entry = entry.parent) {
     earliest = Math.min(earliest, entry.time);
     latest = Math.max(latest, entry.time);
+    yield;
   }
   return latest > earliest ? Number(last.work - first.work) / (latest - earliest) : 0;
 }
@@ -157,7 +158,7 @@ function miningInfo(context: RpcContext): object {
     bits: bitsText(chain.tip.bits),
     difficulty: difficultyOf(chain.tip.bits),
     target: targetText(chain.tip.bits),
-    networkhashps: networkHashRate(context, 120, -1),
+    networkhashps: runToEnd(networkHashRate(context, 120, -1)),
     pooledtx: mempool.size,
     chain: chain.network.name,
     next: {
@@ -186,7 +187,7 @@ export const miningMethods: readonly RpcMethod[] = [
       nblocks: withDefault(param.integer("blocks to look at; -1: all"), 120),
       height: withDefault(param.integer("up to this height; -1: the tip"), -1),
     },
-    (context, values) => networkHashRate(context, values.nblocks, values.height),
+    (context, values, { signal }) => inSlices(networkHashRate(context, values.nblocks, values.height), signal),
   ),
   rpc(
     "getblocktemplate",

@@ -39,7 +39,8 @@ async function prune(chain: Chain, heightOrTime: number): Promise<number> {
 
 /** The height of the first block with this time or a later one. */
 function heightSince(chain: Chain, time: number): number {
-  for (let height = 0; height <= chain.tip.height; height++) if ((chain.at(height)?.time ?? 0) >= time) return height;
+  const height = chain.heightSince(time);
+  if (height <= chain.tip.height) return height;
   throw new RpcError("invalidParameter", "Could not find block with at least the specified timestamp.");
 }
 

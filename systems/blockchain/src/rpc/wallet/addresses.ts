@@ -39,8 +39,8 @@ function* labelsOf(wallet: Wallet, purpose = ""): Steps<readonly string[]> {
 function* groupings(wallet: Wallet): Steps<unknown> {
   const labels = new Map((yield* wallet.labelled()).map((entry) => [entry.address, entry.label]));
   const balances = new Map<string | undefined, number>();
-  for (const coin of yield* wallet.coins())
-    if (coin.trusted) balances.set(coin.address, (balances.get(coin.address) ?? 0) + coin.value);
+  for (const { address, value } of yield* wallet.trustedAmounts(0))
+    balances.set(address, (balances.get(address) ?? 0) + value);
   return lazyList(yield* wallet.addressGroups(), (group) =>
     lazyList(group, (entry) => {
       const label = labels.get(entry);

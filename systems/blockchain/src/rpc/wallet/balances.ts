@@ -13,8 +13,8 @@ function* balanceOf(wallet: Wallet, minconf: number, avoidReuse: boolean | undef
   if (avoidReuse && !canAvoid)
     throw new RpcError("walletError", 'wallet does not have the "avoid reuse" feature enabled');
   const skipsReused = avoidReuse ?? canAvoid;
-  return (yield* wallet.coins())
-    .filter(({ depth, trusted, reused }) => depth >= minconf && trusted && !(skipsReused && reused))
+  return (yield* wallet.trustedAmounts(minconf))
+    .filter(({ reused }) => !(skipsReused && reused))
     .reduce((sum, { value }) => sum + value, 0);
 }
 

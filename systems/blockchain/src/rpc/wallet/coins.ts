@@ -4,7 +4,7 @@ import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { mapSteps, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
 import { readWallet } from "../../wallet/reading.ts";
-import type { Coin, ScriptInfo } from "../../wallet/types.ts";
+import type { Coin, PayeeFilter, ScriptInfo } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
@@ -94,6 +94,8 @@ function firstReachingSum(found: readonly Coin[], min = Number.POSITIVE_INFINITY
   return taken;
 }
 
+const MAX_VOUT = 0xffffffff;
+
 interface Outpoint {
   readonly txid: string;
   readonly vout: number;
@@ -109,13 +111,12 @@ function* chosenCoins(
   const refuse = (why: string): never => {
     throw new RpcError("invalidParameter", `Invalid parameter, ${why}`);
   };
-  const coinsByOutpoint = new Map<string, Coin>();
-  yield* mapSteps(yield* wallet.coins(), (coin) => coinsByOutpoint.set(`${coin.txid}:${coin.vout}`, coin));
   return yield* mapSteps(given, (outpoint) => {
-    const txid = hashText(param.hash("").read(outpoint["txid"], "txid"));
+    const hash = param.hash("").read(outpoint["txid"], "txid");
+    const txid = hashText(hash);
     const vout = param.integer("").read(outpoint["vout"], "vout");
     if (vout < 0) return refuse("vout cannot be negative");
-    const coin = coinsByOutpoint.get(`${txid}:${vout}`);
+    const coin = vout <= MAX_VOUT ? wallet.coin({ hash, index: vout }) : undefined;
     if (!coin) {
       const transaction = wallet.transaction(txid);
       if (!transaction) return refuse("unknown transaction");
@@ -128,7 +129,7 @@ function* chosenCoins(
 }
 
 function* lockedCoins(wallet: Wallet): Steps<Outpoint[]> {
-  return (yield* wallet.coins()).filter(({ locked }) => locked).map(({ txid, vout }) => ({ txid, vout }));
+  return (yield* wallet.lockedCoins()).map(({ txid, vout }) => ({ txid, vout }));
 }
 
 export const coinMethods: readonly RpcMethod[] = [
@@ -148,7 +149,10 @@ export const coinMethods: readonly RpcMethod[] = [
       const [low = 0, high = Number.POSITIVE_INFINITY] = [limit(query.minimumAmount), limit(query.maximumAmount)];
       const scripts = values.addresses?.length ? yield* scriptsOf(values.addresses, context.chain.network) : undefined;
       const isImmature = (coin: Coin): boolean => coin.coinbase && !coin.spendable && !coin.locked;
-      const found = (yield* wallet.coins())
+      // As in Bitcoin Core, `maximumCount` and `minimumSumAmount` apply before the addresses do.
+      const isLimited = Boolean(query.maximumCount) || query.minimumSumAmount !== undefined;
+      const payees: PayeeFilter = ({ script }) => isLimited || (scripts?.has(script.toString("hex")) ?? true);
+      const found = (yield* wallet.coins({ minDepth: values.minconf, maxDepth: values.maxconf, payees }))
         .filter((coin) => !coin.locked && (query.include_immature_coinbase || !isImmature(coin)))
         .filter(({ depth, spendable }) => values.include_unsafe || spendable || depth > 0)
         .filter(({ depth }) => depth >= values.minconf && depth <= values.maxconf)

@@ -3,7 +3,7 @@ import { hashFromText, hashText } from "../../primitives/hash.ts";
 import { decodeTransaction, encodeTransaction } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
-import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../../wallet/types.ts";
+import type { HistoryEntry, PayeeFilter, TransactionStatus, WalletTransaction } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import { lazyList } from "../lazy.ts";
@@ -84,10 +84,16 @@ export function* historyView(wallet: Wallet, entries: readonly HistoryEntry[], c
   );
 }
 
+/** Undefined stands for all labels. */
+export const labelled =
+  (label: string | undefined): PayeeFilter =>
+  (payee) =>
+    label === undefined || (payee.label ?? "") === label;
+
 /** The newest entries, in ascending order. A label selects only payments to us. */
 function* newest(wallet: Wallet, label: string | undefined, skip: number, count: number): Steps<HistoryEntry[]> {
   const found: HistoryEntry[] = [];
-  for (const historyEntry of wallet.historyNewestFirst()) {
+  for (const historyEntry of wallet.historyNewestFirst(labelled(label))) {
     if (found.length >= skip + count) break;
     if (label === undefined || (historyEntry.category !== "send" && (historyEntry.label ?? "") === label))
       found.push(historyEntry);

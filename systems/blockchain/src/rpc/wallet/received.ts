@@ -2,7 +2,7 @@
 
 import type { Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
-import type { HistoryEntry } from "../../wallet/types.ts";
+import type { HistoryEntry, PayeeFilter } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { CoinAmount } from "../json.ts";
@@ -22,10 +22,15 @@ interface Filter {
   readonly include_immature_coinbase: boolean;
 }
 
-/** The payments in, by address. */
-function* received(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
+/** The payments in, by address. Those to addresses other than `only` may be incomplete. */
+function* received(
+  wallet: Wallet,
+  filter: Filter,
+  only?: readonly string[],
+): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
   const byAddress = new Map<string, HistoryEntry[]>();
-  for (const entry of yield* wallet.history({ withChange: true })) {
+  const payees: PayeeFilter = ({ address = "" }) => only?.includes(address) ?? true;
+  for (const entry of yield* wallet.history({ withChange: true, payees })) {
     yield;
     const { category, address, status } = entry;
     const isExcluded = category === "orphan" || (category === "immature" && !filter.include_immature_coinbase);
@@ -44,7 +49,7 @@ const minDepth = (entries: readonly HistoryEntry[]): number =>
   entries.length === 0 ? 0 : entries.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
 
 function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
-  const found = yield* received(wallet, filter);
+  const found = yield* received(wallet, filter, only === undefined ? undefined : [only]);
   const listed = (yield* wallet.labelled())
     .filter(({ address }) => only === undefined || address === only)
     .filter(({ address }) => withEmpty || found.has(address));
@@ -75,7 +80,7 @@ function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unk
 }
 
 function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<CoinAmount> {
-  const found = yield* received(wallet, filter);
+  const found = yield* received(wallet, filter, addresses);
   return coins(addresses.reduce((sum, address) => sum + sumOf(found.get(address) ?? []), 0));
 }
 

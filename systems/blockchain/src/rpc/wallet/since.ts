@@ -12,7 +12,7 @@ import { RpcError } from "../errors.ts";
 import { optional, param, withDefault } from "../method.ts";
 import { labelOf } from "./addresses.ts";
 import { ignored, walletMethod } from "./common.ts";
-import { confirmationsOf, historyView } from "./history.ts";
+import { confirmationsOf, historyView, labelled } from "./history.ts";
 
 /** The height of the last block that this block's branch and the active chain share; -1 to list everything. */
 function commonHeight({ chain }: RpcContext, blockhash: Buffer | undefined): number {
@@ -65,7 +65,11 @@ export const sinceMethods: readonly RpcMethod[] = [
           if (commonHeight(context, blockhash) !== height) return undefined;
           const { tip } = chain;
           const last = chain.at(Math.max(0, tip.height + 1 - values.target_confirmations)) ?? chain.genesis;
-          const entries = (yield* wallet.history({ withChange, afterHeight: height })).filter(
+          const entries = (yield* wallet.history({
+            withChange,
+            afterHeight: height,
+            payees: labelled(onlyLabel),
+          })).filter(
             (entry) => onlyLabel === undefined || (entry.category !== "send" && (entry.label ?? "") === onlyLabel),
           );
           const found = entries.filter((entry) => isSince(entry, height, tip.height));

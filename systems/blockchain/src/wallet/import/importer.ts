@@ -33,20 +33,13 @@ export async function importDescriptors(
   const { config, keyPool, keychain, txStoreSync, save } = deps;
   txStoreSync.requireIdle();
   if (keychain.hasSecret) keychain.requireOpen();
-  // Most requests name the same time, and finding its height scans all headers.
-  const heights = new Map<number, number>();
-  const heightSince = (seconds: number): number => {
-    const height = heights.get(seconds) ?? config.chain.heightSince(seconds);
-    heights.set(seconds, height);
-    return height;
-  };
   const importContext = {
     network: config.network,
     lookAhead: config.gapLimit ?? KEYPOOL_SIZE,
     hasSecret: keychain.hasSecret,
     known: (text: string) => keyPool.find(text),
     imported: (text: string) => (keychain.isOpen ? keychain.imported(text) : undefined),
-    heightSince,
+    heightSince: (seconds: number) => config.chain.heightSince(seconds),
   };
   const before = keyPool.branches.map((branch) => ({ branch, isActive: branch.isActive, birthday: branch.birthday }));
   const outcomes: ImportOutcome[] = [];

@@ -10,6 +10,7 @@ import type { AddressBook } from "../address-book.ts";
 import type { KeyPool } from "../keys/key-pool.ts";
 import type { Keychain } from "../keys/keychain.ts";
 import { type ChangeGuarded, readConsistently } from "../reading.ts";
+import { MAX_CANDIDATES } from "../tx-store/old-rewards.ts";
 import type { WalletTx } from "../tx-store/wallet-tx.ts";
 import type { AddressType, Payment, SendOptions } from "../types.ts";
 import type { BuiltTransaction, PaymentOutput, SpendableCoin } from "./build.ts";
@@ -169,6 +170,9 @@ export class Planner {
     const coins =
       options.inputs?.map((input) => this.#preselectedCoin({ ...input, output: undefined }, throwMissing)) ??
       (yield* mapSteps(yield* spendableCoins(view, options), spendableOf));
+    // Some old rewards may then be missing, and a sweep must not leave any behind.
+    if (!options.inputs && coins.length >= MAX_CANDIDATES && view.txStore.oldRewards.count() > 0)
+      throw new WalletError("unfundable", "Transaction too large.");
     return buildSweep({
       coins,
       recipients,

@@ -4,10 +4,10 @@ import { type OutPoint, outPointKey, totalValue } from "../../primitives/transac
 import { eachSteps, filterSteps, mapSteps, type Steps } from "../../time-slices.ts";
 import { WalletError } from "../../wallet-error.ts";
 import type { WalletConfig, WalletDefaults } from "../config.ts";
-import { type ChainInfo, coinStatusOf, depthOf, TrustCache } from "../tx-store/balance.ts";
+import { type ChainInfo, coinStatusOf, depthOf, heightAt, TrustCache } from "../tx-store/balance.ts";
 import { isReused, reusedScripts } from "../tx-store/reuse.ts";
-import type { OwnCoin, TxStore } from "../tx-store/tx-store.ts";
-import type { WalletTx } from "../tx-store/wallet-tx.ts";
+import type { TxStore } from "../tx-store/tx-store.ts";
+import type { OwnCoin, WalletTx } from "../tx-store/wallet-tx.ts";
 import {
   type BuiltTransaction,
   buildTransaction,
@@ -62,13 +62,17 @@ export interface Plan extends CoinFilter {
   readonly lockTime?: number | undefined;
 }
 
-/** Confirmed, mature coins and our own change, except locked and unsolvable coins. */
+/** Confirmed, mature coins and our own change, except locked and unsolvable coins. Of old rewards, only some. */
 export function spendableCoins(view: Omit<SpendView, "config">, filter: CoinFilter = {}): Steps<OwnCoin[]> {
   const { txStore, chainInfo, locked } = view;
   const { minDepth = 0, maxDepth = Number.POSITIVE_INFINITY, version = DEFAULT_VERSION } = filter;
   const trust = new TrustCache(txStore, chainInfo);
   const reused = view.avoidReuse && !filter.includeReused ? reusedScripts(txStore) : undefined;
-  return filterSteps(txStore.unspentCoins(), (coin) => {
+  function* coins(): Iterable<OwnCoin> {
+    yield* txStore.oldRewards.candidates(heightAt(maxDepth, chainInfo), locked);
+    yield* txStore.unspentCoins();
+  }
+  return filterSteps(coins(), (coin) => {
     if (locked.has(coin.outpoint) || (reused && isReused(reused, coin))) return false;
     const depth = depthOf(coin.wtx, chainInfo);
     if (depth < minDepth || depth > maxDepth || inputWeightOf(coin.credit.owner) === undefined) return false;

@@ -1,8 +1,8 @@
 /** Calculates balances from a wallet's coins, and decides which coins may be spent. */
 import type { Balances } from "../types.ts";
 import { isReused } from "./reuse.ts";
-import type { OwnCoin, TxStore } from "./tx-store.ts";
-import type { WalletTx } from "./wallet-tx.ts";
+import type { TxStore } from "./tx-store.ts";
+import type { OwnCoin, WalletTx } from "./wallet-tx.ts";
 
 export interface ChainInfo {
   readonly height: number;
@@ -14,6 +14,9 @@ export interface ChainInfo {
 
 /** 1 for the tip, 0 if the transaction is in no block. */
 export const depthOf = ({ block }: WalletTx, { height }: ChainInfo): number => (block ? height - block.height + 1 : 0);
+
+/** The height of the blocks with this depth. */
+export const heightAt = (depth: number, { height }: ChainInfo): number => height - depth + 1;
 
 /**
  * As in Bitcoin Core, wallets wait for one more block than consensus requires. So a reorganisation of one block can't
@@ -52,6 +55,9 @@ export function balancesOf(txStore: TxStore, chainInfo: ChainInfo, reused?: Read
     if (!isUsed) sums[status] += coin.credit.value;
     else if (status !== "spent" && status !== "none") used += coin.credit.value;
   }
+  for (const { owner, value } of txStore.oldRewards.balances())
+    if (reused && isReused(reused, { credit: { owner } })) used += value;
+    else sums.confirmed += value;
   return {
     ...(reused && { used }),
     trusted: sums.confirmed + sums.change,

@@ -22,7 +22,7 @@ export function* addressGroups(txStore: TxStore, addressOf: (script: Buffer) => 
     const [first, ...others] = scripts.flatMap((script) => addressOf(script) ?? []);
     if (first !== undefined) others.reduce((group, address) => merge(group, groupOf(address)), groupOf(first));
   };
-  for (const wtx of txStore.wtxs()) {
+  for (const wtx of txStore.withFirstRewards()) {
     const spent = wtx.inputs.flatMap((outpoint) => txStore.coin(outpoint)?.credit.owner.script ?? []);
     const change = wtx.credits.filter((credit) => isChange(credit, spent.length));
     if (spent.length > 0) join([...spent, ...change.map(({ owner }) => owner.script)]);

@@ -1,9 +1,11 @@
 /** Converts a wallet's transactions to the entries of its history, as `listtransactions` shows them. */
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, totalValue } from "../../primitives/transaction.ts";
-import type { Steps } from "../../time-slices.ts";
-import type { HistoryEntry, TransactionStatus, WalletTransaction } from "../types.ts";
+import { filterSteps, type Steps } from "../../time-slices.ts";
+import type { HistoryEntry, PayeeFilter, TransactionStatus, WalletTransaction } from "../types.ts";
 import { type ChainInfo, depthOf, isMature, TrustCache } from "./balance.ts";
+import { newestFirst } from "./merge.ts";
+import type { RewardQuery } from "./old-rewards.ts";
 import type { TxStore } from "./tx-store.ts";
 import { type Credit, isChange, type WalletTx } from "./wallet-tx.ts";
 
@@ -26,7 +28,7 @@ function statusOf({ txStore, chainInfo }: HistoryContext, wtx: WalletTx): Transa
       blockIndex: wtx.block.index,
     };
   if (kind !== "conflicted") return { kind: kind === "confirmed" ? "inactive" : kind };
-  const height = txStore.conflictHeight(wtx);
+  const height = txStore.dead.conflictHeight(wtx);
   return { kind, depth: height === undefined ? -1 : height - chainInfo.height - 1 };
 }
 
@@ -54,15 +56,32 @@ export function* entriesAfter(
   context: HistoryContext,
   height: number,
   change: "all" | "labelled",
+  payees: PayeeFilter | undefined,
 ): Steps<HistoryEntry[]> {
+  const query = { minHeight: height + 1, ...rewardsTo(context, payees) };
+  context.txStore.oldRewards.requireListable(query);
+  const wtxs = yield* filterSteps(newestFirst(context.txStore, query), ({ block }) => !block || block.height > height);
   const entries: HistoryEntry[] = [];
-  for (const wtx of context.txStore.wtxs()) {
-    if (wtx.block && wtx.block.height <= height) continue;
+  for (const wtx of wtxs.reverse()) {
     for (const entry of entriesOf(context, wtx, change)) entries.push(entry);
     yield;
   }
   return entries;
 }
+
+export function* entriesNewestFirst(context: HistoryContext, payees: PayeeFilter | undefined): Iterable<HistoryEntry> {
+  for (const wtx of newestFirst(context.txStore, rewardsTo(context, payees))) yield* entriesOf(context, wtx).reverse();
+}
+
+export const rewardsTo = (
+  book: Pick<HistoryContext, "addressOf" | "labelOf">,
+  payees: PayeeFilter | undefined,
+): RewardQuery => ({
+  isWanted: ({ script }) => {
+    const address = book.addressOf(script);
+    return payees?.({ script, address, label: address === undefined ? undefined : book.labelOf(address) }) ?? true;
+  },
+});
 
 /** `count` entries after the `skip` newest, newest first. */
 export function entriesBetween(context: HistoryContext, skip: number, count: number): HistoryEntry[] {

@@ -1,4 +1,5 @@
 /** The options of `TxStore`, a wallet's in-memory store of transactions and coins. */
+import type { RewardIndex } from "../../chain/reward-types.ts";
 import type { OwnedScript } from "../keys/key-pool.ts";
 import type { TxNote } from "./wallet-tx.ts";
 
@@ -8,6 +9,7 @@ export interface TxStoreOptions {
   readonly onPaid?: (owner: OwnedScript) => void;
   /** The note with which a transaction begins, by the `hashKey` of its id. */
   readonly noteOf?: (key: string) => TxNote | undefined;
+  readonly rewards?: RewardIndex | undefined;
   /** In milliseconds. */
   readonly now: () => number;
   /**

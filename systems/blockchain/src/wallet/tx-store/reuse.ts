@@ -1,8 +1,10 @@
 /** Detects address reuse, for `avoid_reuse`. Spending from an address again links the payments for any observer. */
 import type { OwnedScript } from "../keys/key-pool.ts";
-import type { OwnCoin, TxStore } from "./tx-store.ts";
+import type { TxStore } from "./tx-store.ts";
 
-const keyOf = ({ credit }: Pick<OwnCoin, "credit">): string => credit.owner.script.toString("latin1");
+type Paid = { readonly credit: { readonly owner: OwnedScript } };
+
+const keyOf = ({ credit }: Paid): string => credit.owner.script.toString("latin1");
 
 /** Calculates again only when the transaction store has changed. */
 function cached<T>(calculate: (txStore: TxStore) => T): (txStore: TxStore) => T {
@@ -30,9 +32,8 @@ export const reusedScripts = cached((txStore): ReadonlySet<string> => {
 /** The scripts that have ever received a payment. */
 export const paidOwners = cached((txStore): ReadonlySet<OwnedScript> => {
   const owners = new Set<OwnedScript>();
-  for (const { credits } of txStore.wtxs()) for (const { owner } of credits) owners.add(owner);
+  for (const { credits } of txStore.withFirstRewards()) for (const { owner } of credits) owners.add(owner);
   return owners;
 });
 
-export const isReused = (reused: ReadonlySet<string>, coin: Pick<OwnCoin, "credit">): boolean =>
-  reused.has(keyOf(coin));
+export const isReused = (reused: ReadonlySet<string>, coin: Paid): boolean => reused.has(keyOf(coin));

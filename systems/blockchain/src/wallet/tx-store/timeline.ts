@@ -2,7 +2,9 @@
  * Sorts a wallet's transactions for paging through its history: unconfirmed ones first, then newest first. A
  * transaction may have several history entries. A page costs only as much as its own entries.
  */
+import { bisect } from "../../bisect.ts";
 import { timeOf } from "./history.ts";
+import { merge, mergeHeights, recentFirst } from "./merge.ts";
 import type { TxStore } from "./tx-store.ts";
 import { isChange, type WalletTx } from "./wallet-tx.ts";
 
@@ -20,6 +22,7 @@ export class Timeline {
   readonly #txStore: TxStore;
   #version = -1;
   #wtxs: readonly WalletTx[] = [];
+  #heights: readonly number[] = [];
   /** For each transaction, the total number of entries up to and including it. */
   #ends: readonly number[] = [];
 
@@ -30,15 +33,32 @@ export class Timeline {
   /** The number of entries of all transactions. */
   get entryCount(): number {
     this.#refresh();
-    return this.#ends.at(-1) ?? 0;
+    return (this.#ends.at(-1) ?? 0) + this.#txStore.oldRewards.count();
   }
 
   /** The transactions that contain `count` entries after the `skip` newest. */
   page(skip: number, count: number): TimelinePage {
     this.#refresh();
-    const first = this.#indexOfEntry(skip);
-    const last = this.#indexOfEntry(skip + count - 1);
-    return { wtxs: this.#wtxs.slice(first, last + 1), before: skip - (this.#ends[first - 1] ?? 0) };
+    const { oldRewards } = this.#txStore;
+    // The page begins below this height. Each old reward has one entry.
+    const height = bisect(0, oldRewards.height + 1, (from) => this.#entriesFrom(from) <= skip);
+    const skipInMemory = skip - oldRewards.count({ minHeight: height });
+    const first = bisect(0, this.#wtxs.length, (index) => this.#ends[index]! > skipInMemory);
+    const before = skipInMemory - (this.#ends[first - 1] ?? 0);
+    const wtxs: WalletTx[] = [];
+    let left = before + count;
+    for (const wtx of merge(this.#wtxs, this.#heights, oldRewards.newestFirst({ maxHeight: height - 1 }), first)) {
+      if (left <= 0) break;
+      wtxs.push(wtx);
+      left -= this.#entryCountOf(wtx);
+    }
+    return { wtxs, before };
+  }
+
+  /** The number of entries at this height and above. */
+  #entriesFrom(height: number): number {
+    const firstBelow = bisect(0, this.#wtxs.length, (index) => this.#heights[index]! < height);
+    return (this.#ends[firstBelow - 1] ?? 0) + this.#txStore.oldRewards.count({ minHeight: height });
   }
 
   #refresh(): void {
@@ -49,9 +69,8 @@ export class Timeline {
     const isPending = (wtx: WalletTx): boolean =>
       wtx.inPool || (wtx.note.replacedBy !== undefined && this.#txStore.state(wtx) === "inactive");
     const pendingRank = (wtx: WalletTx): number => (!wtx.block && isPending(wtx) ? 1 : 0);
-    this.#wtxs = [...this.#txStore.wtxs()]
-      .reverse()
-      .sort((a, b) => pendingRank(b) - pendingRank(a) || timeOf(b) - timeOf(a));
+    this.#wtxs = recentFirst(this.#txStore).sort((a, b) => pendingRank(b) - pendingRank(a) || timeOf(b) - timeOf(a));
+    this.#heights = mergeHeights(this.#wtxs);
     let end = 0;
     this.#ends = this.#wtxs.map((wtx) => {
       end += this.#entryCountOf(wtx);
@@ -64,16 +83,5 @@ export class Timeline {
     const debit = this.#txStore.debitOf(wtx).value;
     const own = wtx.credits.filter((credit) => !isChange(credit, debit)).length;
     return debit > 0 ? wtx.payouts.length + 2 * own : own;
-  }
-
-  /** The index of the transaction that contains this entry, or the number of transactions if there is no such entry. */
-  #indexOfEntry(entry: number): number {
-    let [low, high] = [0, this.#wtxs.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#ends[middle]! > entry) high = middle;
-      else low = middle + 1;
-    }
-    return low;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * A wallet's in-memory store of its transactions (`wtx`, as in Bitcoin Core), and their outputs that pay the wallet
- * ("credits").
+ * ("credits"). Only old mining rewards stay on disk: see `OldRewards`.
  *
  * The transaction store is a pure function of the events from chain and mempool. So a wallet that went through a
  * reorganisation shows the same as one that reads only the final chain. Balances are never updated; they are always
@@ -10,44 +10,26 @@
  * 1. A transaction is in at most one block, which is on the active chain. A transaction in a block has no conflicts.
  * 2. For a transaction in no block, `conflicts` names every known block of the active chain in which another
  *    transaction spends one of its inputs.
- * 3. `#unspent` contains exactly the credits that no transaction in a block spends.
+ * 3. `#unspent` contains exactly the credits in memory that no transaction in a block spends.
  */
 import type { Block } from "../../primitives/block.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, txid, wtxid } from "../../primitives/transaction.ts";
 import type { Steps } from "../../time-slices.ts";
 import type { ConfirmedTransaction } from "../ports.ts";
+import { DeadTransactions } from "./dead.ts";
+import { newestFirst } from "./merge.ts";
+import { OldRewards, rewardCoin } from "./old-rewards.ts";
 import { MAX_DROPPED, type TxStoreOptions } from "./options.ts";
 import { Screening } from "./screening.ts";
 import { Timeline } from "./timeline.ts";
-import {
-  type BlockPosition,
-  type Credit,
-  copyBytes,
-  outpointAt,
-  type TxNote,
-  type WalletTx,
-  walletTxOf,
-} from "./wallet-tx.ts";
-
-export interface OwnCoin {
-  readonly outpoint: string;
-  readonly wtx: WalletTx;
-  readonly credit: Credit;
-}
-
-export type TxState = "confirmed" | "mempool" | "inactive" | "conflicted" | "abandoned";
-
-/** How an event changed a transaction. Passed to listeners. */
-export interface TxChange {
-  readonly wtx: WalletTx;
-  readonly kind: "payment" | "confirmed" | "unconfirmed" | "dropped";
-}
+import type { BlockPosition, Credit, OwnCoin, TxChange, TxNote, TxState, WalletTx } from "./wallet-tx.ts";
+import { copyBytes, outpointAt, parentOf, walletTxOf } from "./wallet-tx.ts";
 
 export class TxStore {
   readonly #options: TxStoreOptions;
   readonly #wtxs = new Map<string, WalletTx>();
-  /** All credits there have ever been, by outpoint. */
+  /** The credits of these transactions, by outpoint. */
   readonly #coins = new Map<string, OwnCoin>();
   readonly #unspent = new Map<string, OwnCoin>();
   /** The transactions that spend an outpoint, whether it is ours or not. */
@@ -58,8 +40,8 @@ export class TxStore {
   readonly #dropped = new Set<WalletTx>();
   /** Payments of ours that the mempool has not had yet. */
   readonly #unsent = new Set<WalletTx>();
-  /** Caches which transactions can no longer be confirmed. Cleared by every change. */
-  #isDeadCache = new Map<string, boolean>();
+  readonly dead = new DeadTransactions(this.#wtxs);
+  readonly oldRewards: OldRewards;
   #version = 0;
   /** The pre-filtered transactions of the block that is about to be connected or disconnected. */
   #screening: Screening | undefined;
@@ -67,11 +49,17 @@ export class TxStore {
 
   constructor(options: TxStoreOptions) {
     this.#options = options;
+    this.oldRewards = new OldRewards(options.rewards);
   }
 
-  /** In the order in which they were first seen. */
+  /** Those in memory, in the order in which they were first seen. */
   wtxs(): IterableIterator<WalletTx> {
     return this.#wtxs.values();
+  }
+
+  /** `wtxs`, and each script's first old reward: enough to know which scripts were paid, and since when. */
+  withFirstRewards(): readonly WalletTx[] {
+    return [...this.oldRewards.firsts(), ...this.#wtxs.values()];
   }
 
   /** Increases with every change. */
@@ -80,18 +68,20 @@ export class TxStore {
   }
 
   get size(): number {
-    return this.#wtxs.size;
+    return this.#wtxs.size + this.oldRewards.count() - this.oldRewards.loadedCount;
   }
 
   wtx(key: string): WalletTx | undefined {
-    return this.#wtxs.get(key);
+    return this.#wtxs.get(key) ?? this.oldRewards.find(key);
   }
 
   coin(outpoint: string): OwnCoin | undefined {
-    return this.#coins.get(outpoint);
+    const known = this.#coins.get(outpoint);
+    const reward = known ? undefined : this.oldRewards.find(parentOf(outpoint));
+    return reward && rewardCoin(reward).outpoint === outpoint ? rewardCoin(reward) : known;
   }
 
-  /** All coins that no transaction in a block has spent. */
+  /** All coins in memory that no transaction in a block has spent. */
   unspentCoins(): Iterable<OwnCoin> {
     return this.#unspent.values();
   }
@@ -109,7 +99,7 @@ export class TxStore {
   state(wtx: WalletTx): TxState {
     if (wtx.block) return "confirmed";
     if (wtx.abandoned) return "abandoned";
-    if (this.#isDead(wtx)) return "conflicted";
+    if (this.dead.has(wtx)) return "conflicted";
     return wtx.inPool ? "mempool" : "inactive";
   }
 
@@ -235,27 +225,32 @@ export class TxStore {
     return [...new Set(conflicts)].filter((conflict) => conflict !== wtx);
   }
 
-  /**
-   * The height of the lowest block that keeps a transaction from being confirmed, because of its own inputs or those of
-   * an unconfirmed ancestor. Undefined if there is none.
-   */
-  conflictHeight(wtx: WalletTx): number | undefined {
-    if (wtx.conflicts && wtx.conflicts.size > 0) return Math.min(...wtx.conflicts.values());
-    for (const key of wtx.parents) {
-      const parent = this.#wtxs.get(key);
-      if (parent && !parent.block && this.#isDead(parent)) return this.conflictHeight(parent);
-    }
-    return undefined;
+  /** Moves the rewards of `oldest`'s script, up to this height, to `oldRewards`. */
+  releaseRewards(oldest: WalletTx, height: number): void {
+    this.#changed();
+    const isSpent = (wtx: WalletTx): boolean => this.childrenOf(wtx).length > 0;
+    for (const wtx of this.oldRewards.takeOver(oldest, height, (key) => this.#wtxs.get(key), isSpent))
+      this.discard(wtx);
+  }
+
+  /** Takes the rewards above this height out of `oldRewards`, and puts them in their places among the others. */
+  restoreRewardsAbove(height: number): void {
+    const ordered = [...newestFirst(this, { minHeight: height + 1 })].reverse();
+    this.oldRewards.truncate(height);
+    this.#changed();
+    for (const wtx of ordered)
+      if (this.#wtxs.delete(wtx.key)) this.#wtxs.set(wtx.key, wtx);
+      else this.#addReward(wtx);
   }
 
   #changed(): void {
     this.#version += 1;
-    this.#isDeadCache.clear();
+    this.dead.clear();
   }
 
   #isRelevant(transaction: Transaction): boolean {
     if (transaction.outputs.some(({ script }) => this.#options.ownerOf(script))) return true;
-    return transaction.inputs.some(({ prevout }) => this.#coins.has(outPointKey(prevout)));
+    return transaction.inputs.some(({ prevout }) => this.coin(outPointKey(prevout)));
   }
 
   #confirm(transaction: Transaction, position: BlockPosition): TxChange | undefined {
@@ -296,6 +291,7 @@ export class TxStore {
 
   #add(transaction: Transaction, received = Math.floor(this.#options.now() / 1000)): WalletTx {
     const wtx = walletTxOf(transaction, this.#options.ownerOf, received);
+    for (const key of wtx.parents) this.#addReward(this.#wtxs.has(key) ? undefined : this.oldRewards.load(key));
     wtx.note = this.#options.noteOf?.(wtx.key) ?? wtx.note;
     this.#wtxs.set(wtx.key, wtx);
     // The pre-filter did not expect this transaction, so its results for the coming block no longer hold.
@@ -304,6 +300,13 @@ export class TxStore {
     for (const credit of wtx.credits) this.#addCoin(wtx, credit);
     for (const outpoint of wtx.inputs) this.#addSpender(wtx, outpoint);
     return wtx;
+  }
+
+  #addReward(wtx: WalletTx | undefined): void {
+    if (!wtx?.block) return;
+    this.#wtxs.set(wtx.key, wtx);
+    this.#addToBlock(hashKey(wtx.block.hash), wtx);
+    for (const credit of wtx.credits) this.#addCoin(wtx, credit);
   }
 
   #addCoin(wtx: WalletTx, credit: Credit): void {
@@ -335,26 +338,6 @@ export class TxStore {
     else this.#blocks.set(blockKey, [wtx]);
   }
 
-  /**
-   * Whether a transaction can no longer be confirmed. That is so for a coinbase whose block is not active, for a
-   * transaction with conflicts, and for descendants of such transactions or of abandoned ones.
-   */
-  #isDead(wtx: WalletTx): boolean {
-    const known = this.#isDeadCache.get(wtx.key);
-    if (known !== undefined) return known;
-    // Transactions can't form cycles. This entry only prevents an endless recursion if a damaged file contains one.
-    this.#isDeadCache.set(wtx.key, false);
-    const dead =
-      wtx.isCoinbase ||
-      (wtx.conflicts !== undefined && wtx.conflicts.size > 0) ||
-      wtx.parents.some((key) => {
-        const parent = this.#wtxs.get(key);
-        return parent !== undefined && !parent.block && (parent.abandoned || this.#isDead(parent));
-      });
-    this.#isDeadCache.set(wtx.key, dead);
-    return dead;
-  }
-
   #trackDropped(wtx: WalletTx): void {
     if (this.debitOf(wtx).value > 0) return;
     this.#dropped.add(wtx);
@@ -371,7 +354,7 @@ export class TxStore {
     if (this.childrenOf(wtx).length === 0) this.discard(wtx);
   }
 
-  /** Removes every trace of a transaction. It must not be in a block. */
+  /** Removes every trace of a transaction. It must be in no block, or be an unspent reward. */
   discard(wtx: WalletTx): void {
     this.#changed();
     this.#wtxs.delete(wtx.key);
@@ -381,9 +364,10 @@ export class TxStore {
       this.#unspent.delete(outpointAt(wtx, vout));
     }
     for (const outpoint of wtx.inputs) this.#removeSpender(wtx, outpoint);
-    for (const blockKey of wtx.conflicts?.keys() ?? []) {
+    for (const blockKey of wtx.block ? [hashKey(wtx.block.hash)] : (wtx.conflicts?.keys() ?? [])) {
       const others = (this.#blocks.get(blockKey) ?? []).filter((other) => other !== wtx);
-      this.#blocks.set(blockKey, others);
+      if (others.length > 0) this.#blocks.set(blockKey, others);
+      else this.#blocks.delete(blockKey);
     }
   }
 

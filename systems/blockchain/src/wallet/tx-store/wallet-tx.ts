@@ -1,4 +1,5 @@
 /** A wallet's record of a transaction. It has only the fields needed later, since a miner's wallet has many. */
+import type { Reward } from "../../chain/reward-types.ts";
 import { hashKey } from "../../primitives/hash.ts";
 import { isCoinbase, outPointKey, type Transaction, totalValue, txid, wtxid } from "../../primitives/transaction.ts";
 import type { OwnedScript } from "../keys/key-pool.ts";
@@ -59,6 +60,20 @@ export interface WalletTx {
   note: TxNote;
 }
 
+export interface OwnCoin {
+  readonly outpoint: string;
+  readonly wtx: WalletTx;
+  readonly credit: Credit;
+}
+
+export type TxState = "confirmed" | "mempool" | "inactive" | "conflicted" | "abandoned";
+
+/** How an event changed a transaction. Passed to listeners. */
+export interface TxChange {
+  readonly wtx: WalletTx;
+  readonly kind: "payment" | "confirmed" | "unconfirmed" | "dropped";
+}
+
 /** BIP 125: a transaction is replaceable if any input has a lower sequence number than this. */
 const FIRST_FINAL_SEQUENCE = 0xfffffffe;
 
@@ -70,7 +85,7 @@ export const noNote: TxNote = {};
 export const isChange = ({ owner }: Credit, debit: number): boolean => debit > 0 && owner.branch.isChange;
 
 /** The parent's key: the first 32 characters of an outpoint's key. */
-const parentOf = (outpoint: string): string => outpoint.slice(0, 32);
+export const parentOf = (outpoint: string): string => outpoint.slice(0, 32);
 
 /**
  * Copies bytes into memory of their own. Data from a block is a view of the whole block, and `Buffer.from` uses a slab
@@ -118,5 +133,26 @@ export function walletTxOf(
     note: noNote,
   };
 }
+
+/** What `walletTxOf` and the confirmation would make of the reward's coinbase. */
+export const rewardTxOf = (reward: Reward, owner: OwnedScript): WalletTx => ({
+  key: hashKey(reward.txid),
+  txid: reward.txid,
+  isCoinbase: true,
+  credits: [{ vout: reward.vout, value: reward.value, owner }],
+  payouts: nothing,
+  inputs: nothing,
+  parents: nothing,
+  outputValue: reward.value,
+  replaceable: false,
+  received: reward.blockTime,
+  witnessKey: hashKey(reward.wtxid),
+  transaction: undefined,
+  block: { hash: reward.blockHash, height: reward.height, time: reward.blockTime, index: 0 },
+  inPool: false,
+  abandoned: false,
+  conflicts: undefined,
+  note: noNote,
+});
 
 export const outpointAt = ({ txid: hash }: WalletTx, index: number): string => outPointKey({ hash, index });
