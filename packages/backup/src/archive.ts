@@ -7,6 +7,7 @@ export type { AgentError, AgentOperation, AgentStatus, ShardStatus } from "./age
 export { type BackupListing, listBackups } from "./catalogue/list.ts";
 export type { BaseSummary, EventSummary, GapSummary, StoreListing } from "./catalogue/listing.ts";
 export type { TimeRange } from "./catalogue/ranges.ts";
+export { type ChainBackups, chainBackupSystem, type PartialChain } from "./chain-system.ts";
 export type { CommandIo } from "./command/inputs.ts";
 export { runBackupsCommand } from "./command/run.ts";
 export { openBackups } from "./destination/installation.ts";
@@ -24,9 +25,14 @@ export { unpackBackup } from "./recovery/stream.ts";
 export { type VerifyCheck, type VerifyOptions, type VerifyResult, verifyBackups } from "./recovery/verify.ts";
 export { checkEncryption, checkSchedule, parseInterval, parseRetention, parseTime } from "./settings.ts";
 export type {
+  ArchivedBlocks,
   BackupSource,
   BackupSystem,
   BaseFacts,
+  BaseTools,
+  ChainGap,
+  ChainMember,
+  ChainPart,
   FirstLoad,
   LogBatch,
   LogEntry,

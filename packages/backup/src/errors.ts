@@ -49,5 +49,12 @@ export class DivergedError extends BackupError {
   }
 }
 
+/** A member's copy of a chain failed. Another member's may be good. */
+export class MemberError extends BackupError {
+  constructor(message: string, options?: ErrorOptions) {
+    super("unavailable", message, options);
+  }
+}
+
 export const isDiverged = (error: unknown): error is DivergedError =>
   isBackupError(error, "log-gap") && "isDiverged" in error;

@@ -1,5 +1,7 @@
-/** A member's side of `SourceMember`. This entry point is small, since servers load it. */
+/** A member's side of `SourceMember` and `ChainMember`. This entry point is small, since servers load it. */
 import { pause } from "@coracle/base/async";
+
+export { type PartFlags, parseAfter, type ServedChain, serveBlocks } from "./block-stream.ts";
 
 /** `stopped`: it acknowledges nothing more, and its log can still be read. */
 export type MemberState = "running" | "stopping" | "stopped";

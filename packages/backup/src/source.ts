@@ -1,4 +1,5 @@
 /** What a system supplies for scheduled backups and point-in-time recovery. */
+import type { ChainSurvey } from "./block-stream.ts";
 import type { Chunks } from "./destination/types.ts";
 import type { MemberState } from "./member.ts";
 
@@ -49,6 +50,40 @@ export interface BaseFacts {
   readonly anchor?: { readonly height: number; readonly hash: string };
 }
 
+/** Which copy of its chain a member is to make. `hashes` has the one that the previous backup is compared by. */
+export interface ChainPart extends Pick<ChainSurvey, "genesis" | "hashes"> {
+  /** The blocks up to this height are left out. With 0, the copy is whole. */
+  readonly after: number;
+}
+
+/** The blocks that a copy leaves out. */
+export interface ChainGap {
+  /** The height of the first, if the copy tells. Default: the member's oldest block. */
+  readonly first?: number | undefined;
+  /** Of the last. */
+  readonly hash: string;
+}
+
+/** One member of a chain, as a backup reads it. */
+export interface ChainMember {
+  /** The file of the backup that has the chain. */
+  readonly file: string;
+  /** Resolves with what `serveBlocks` yields there, or undefined if the member's release lacks that. */
+  read(request: string): Promise<Buffer | undefined>;
+  /** Throws unless the block's content is what its hash stands for. */
+  checkBlock(block: Buffer): { readonly hash: string; readonly parent: string };
+  /** Makes and checks the backup's files, as `takeBase` does, but does not write them yet. The last call counts. */
+  copy(part: ChainPart): Promise<{ readonly facts: BaseFacts; readonly gap?: ChainGap | undefined }>;
+}
+
+/** What the archive offers to `takeBase`. */
+export interface BaseTools {
+  /** A backup ends after an hour without progress. Written bytes count by themselves. */
+  onProgress(): void;
+  /** Uploads the old blocks that the archive lacks, and has the member copy the rest. Write its files afterwards. */
+  copyChain(member: ChainMember): Promise<BaseFacts>;
+}
+
 /** A running system, as its backup agent sees it. The agent retries every call that rejects. */
 export interface BackupSource extends AsyncDisposable {
   /**
@@ -66,6 +101,7 @@ export interface BackupSource extends AsyncDisposable {
     write: (name: string, content: Chunks) => Promise<void>,
     signal: AbortSignal,
     previous?: BaseFacts,
+    tools?: BaseTools,
   ): Promise<BaseFacts>;
   /**
    * Only for systems with a log. Resolves without waiting for new entries. Rejects with `log-gap` if the entry at `after`
@@ -100,10 +136,24 @@ export interface SourceMember {
   release(signal: AbortSignal): Promise<void>;
 }
 
+export type BlockOrder = "oldest-first" | "newest-first";
+
+/** The blocks from `first` to `last`, which a `file` of a chain's backup leaves out. */
+export interface ArchivedBlocks {
+  readonly file: string;
+  readonly first: number;
+  readonly last: number;
+  /** Of the backup. */
+  readonly height: number;
+  /** In batches, as the member has served them. */
+  read(order: BlockOrder): AsyncIterable<readonly Buffer[]>;
+}
+
 /** A shard's base backup and the archived log after it. Reading throws `missing`, `damaged` or `wrong-key`. */
 export interface ShardHistory {
   readonly shard: number;
   readonly base: BaseFacts & { readonly files: readonly string[] };
+  readonly blocks?: ArchivedBlocks | undefined;
   /** A file of the base backup. It may throw after its last chunk, so read it to the end. */
   read(name: string): Chunks;
   /** The entries from the base to the target, in batches. */

@@ -56,6 +56,7 @@ export { type ImportResult, importBlocks } from "./chain/import.ts";
 export type { BlockRange } from "./chain/make-witness.ts";
 export { ChainNode, type NodeOptions } from "./chain/node.ts";
 export { type ChainOptions, openChain } from "./chain/open.ts";
+export { blocksOfCopy, completeCopy, verifyCopiedBlock, verifyPartialCopy } from "./chain/partial-copy.ts";
 export { backendSource, type ThreadChain } from "./chain/thread.ts";
 export { verifyCopy } from "./chain/verify-copy.ts";
 export { type ChainView, openView } from "./chain/view.ts";

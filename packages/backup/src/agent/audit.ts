@@ -3,7 +3,8 @@
  * no reader offers the moments that depend on it. The record goes again if the object comes back.
  */
 import { continues } from "../catalogue/branches.ts";
-import { type Access, isAbsent, listSegments } from "../catalogue/load.ts";
+import { withLostBases } from "../catalogue/coverage.ts";
+import { type Access, findLostRanges, isAbsent, listSegments } from "../catalogue/load.ts";
 import type { Catalogue } from "../catalogue/types.ts";
 import {
   baseFolder,
@@ -64,20 +65,21 @@ export async function audit(access: Access, catalogue: Catalogue, round: number)
   }
   const healed = recorded.filter((key) => !found.some((finding) => finding.key === key));
   if (healed.length > 0) await destination.delete(healed, signal);
-  return { losses, hasChanged: losses.length + healed.length > 0 };
+  return { losses: [...new Set(losses)], hasChanged: losses.length + healed.length > 0 };
 }
 
-async function findLostBases(
-  { destination, signal }: Access,
-  { root, bases, unreadableBases }: Catalogue,
-): Promise<Finding[]> {
+async function findLostBases(access: Access, catalogue: Catalogue): Promise<Finding[]> {
+  const { destination, signal } = access;
+  const { root, bases } = withLostBases(catalogue);
+  const lostRangeOf = bases.some(({ blocks }) => blocks) ? await findLostRanges(access, root) : undefined;
   const sizes = new Map<string, number>();
   for await (const { key, sizeBytes } of destination.list(`${root}bases/`, { signal })) sizes.set(key, sizeBytes);
-  return [...bases, ...unreadableBases.flatMap(({ lost }) => lost ?? [])].flatMap((base) => {
+  return bases.flatMap((base) => {
     const folder = baseFolder(root, base);
     const file = base.files.find(({ name, sizeBytes }) => sizes.get(folder + name) !== sizeBytes);
-    if (!file) return [];
-    const text = `The object ${folder}${file.name} is missing or truncated.`;
+    const lost = file ? folder + file.name : lostRangeOf?.(base);
+    if (!lost) return [];
+    const text = `The object ${lost} is missing or truncated.`;
     return { key: lostKey(root, base), listedBy: manifestKey(root, base), text };
   });
 }

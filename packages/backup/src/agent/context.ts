@@ -1,3 +1,4 @@
+import type { RangeLimits } from "../catalogue/block-ranges.ts";
 import type { Destination } from "../destination/types.ts";
 import { BackupError } from "../errors.ts";
 import { STORE_ID } from "../format/names.ts";
@@ -13,7 +14,7 @@ export interface ArchiveContext {
   readonly runtime: Runtime;
   readonly signal: AbortSignal;
   /** Smaller sizes, with which a simulation reaches every case in a short time. */
-  readonly limits?: { readonly segmentsPerMerge?: number };
+  readonly limits?: Partial<RangeLimits> & { readonly segmentsPerMerge?: number };
   onUploaded(sizeBytes: number): void;
 }
 

@@ -1,5 +1,5 @@
 import { continues } from "../catalogue/branches.ts";
-import { holesAfter } from "../catalogue/coverage.ts";
+import { holesAfter, withLostBases } from "../catalogue/coverage.ts";
 import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import { type BaseSummary, summarizeBase } from "../catalogue/listing.ts";
 import { loadCatalogue } from "../catalogue/load.ts";
@@ -132,9 +132,10 @@ async function archiveTo(store: string, context: Context, { store: diskId, shard
       continue;
     }
     log(`Taking a base backup of ${shards.length > 1 ? `shard ${shard}` : system}.`);
-    const previous = isRestoredSinceBackup(catalogue)
+    const known = withLostBases(catalogue);
+    const previous = isRestoredSinceBackup(known)
       ? undefined
-      : catalogue.bases.findLast((each) => each.shard === shard)?.facts;
+      : known.bases.findLast((each) => each.shard === shard)?.facts;
     taken.push(await writeBase(contextOf(shard), timeline, { previous }));
   }
 

@@ -1,7 +1,7 @@
 /** Archives one shard. Its log and its base backups run in separate loops, so that neither waits for the other. */
 import { createSerialQueue } from "@coracle/base/async";
 import { continues } from "../catalogue/branches.ts";
-import { holesAfter, newestMoment, sizeOf } from "../catalogue/coverage.ts";
+import { holesAfter, newestMoment, sizeOf, withLostBases } from "../catalogue/coverage.ts";
 import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
 import type { TimeRange } from "../catalogue/ranges.ts";
 import type { Base, Catalogue, Tip } from "../catalogue/types.ts";
@@ -62,13 +62,14 @@ export class ShardArchiver {
   constructor(context: Context, catalogue: Catalogue, { isNew }: { readonly isNew: boolean }) {
     const { shard, runtime, source, intervalMs } = context;
     const branch = isNew ? undefined : resumePoint(catalogue, shard);
-    const lastBase = catalogue.bases.findLast((base) => base.shard === shard);
+    // One lost range may be in all backups of a chain, and the members must still continue the last.
+    const lastBase = withLostBases(catalogue).bases.findLast((base) => base.shard === shard);
     this.#context = { ...context, signal: this.#stopper.signal };
     this.#startedAtMs = runtime.wallMs();
     this.#timeline = branch?.timeline ?? nextTimeline(lastBase?.timeline, runtime.newId());
     this.#writer = branch && source.readLog && new LogWriter(this.#context, branch);
     this.#bases = this.#usableBases(catalogue);
-    this.#isRestored = isRestoredSinceBackup(catalogue);
+    this.#isRestored = isRestoredSinceBackup(withLostBases(catalogue));
     this.#restorableAtMs = isNew ? undefined : newestMoment(catalogue, shard);
     this.#lastBase = isNew ? undefined : lastBase?.facts;
     if (source.readLog) this.#loops.push(repeat(this.#context, { everyMs: intervalMs }, () => this.archiveLog()));
@@ -101,7 +102,7 @@ export class ShardArchiver {
     const nowMs = runtime.wallMs();
     if (!base || this.#isRestored || base.startedAtMs > nowMs + MAX_CLOCK_STEP_MS) return nowMs;
     const logBytes = (this.#writer?.storedBytes ?? 0) - this.#logBytesAtBase;
-    const isOutgrown = logBytes > Math.max(OUTGROWN_BYTES, sizeOf(base));
+    const isOutgrown = logBytes > OUTGROWN_BYTES && logBytes > sizeOf(base);
     return Math.min(schedule.nextAfter(base.startedAtMs), isOutgrown ? base.startedAtMs + OUTGROWN_MS : Infinity);
   }
 
@@ -162,7 +163,7 @@ export class ShardArchiver {
           const key = lost ? spanKey(root, lost) : manifestKey(root, relied);
           tally.lose(`The object ${key} is missing.`, runtime.wallMs());
         }
-        this.#isRestored = isRestoredSinceBackup(catalogue) && added.length === 0;
+        this.#isRestored = isRestoredSinceBackup(withLostBases(catalogue)) && added.length === 0;
         this.#restorableAtMs = newestMoment(catalogue, this.#context.shard);
         this.#noteProgress();
       });

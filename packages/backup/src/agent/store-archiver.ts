@@ -18,6 +18,7 @@ import { prune } from "./prune.ts";
 import { ShardArchiver } from "./shard-archiver.ts";
 import { ShardSetWriter } from "./shard-sets.ts";
 import { type AgentContext, createStopper, repeat, tracked } from "./steps.ts";
+import { RangeSweeper } from "./sweep-ranges.ts";
 import { Takeover } from "./takeover.ts";
 
 const REVIEW_MS = 5 * MINUTE_MS;
@@ -33,6 +34,7 @@ export class StoreArchiver {
   readonly #shards = new Map<number, ShardArchiver>();
   readonly #shardSets: ShardSetWriter;
   readonly #inTurn = createSerialQueue();
+  readonly #sweeper = new RangeSweeper();
   readonly #catalogue: Catalogue;
   readonly #takeover: Takeover;
   readonly #startedAtMs: number;
@@ -153,7 +155,7 @@ export class StoreArchiver {
 
   /** Compares what the agent believes with what the destination has, and deletes what has expired. */
   async #review(): Promise<"more" | "soon" | undefined> {
-    const { system, runtime, retentionMs, schedule, logger, tally, location } = this.#context;
+    const { system, source, runtime, retentionMs, schedule, logger, tally, location } = this.#context;
     const reconcilers = this.shards.map((shard) => shard.prepareReconcile());
     const catalogue = await loadCatalogue(this.#context, system, this.store);
     const takeover = this.#takeover.observe(catalogue, runtime.wallMs());
@@ -173,6 +175,8 @@ export class StoreArchiver {
       const expired = findExpired(catalogue, { windowMs: retentionMs, periodMs: schedule.periodMs }, runtime.wallMs());
       await prune(this.#context, catalogue, expired, runtime.wallMs());
       if (expired.bases.length > 0) logger.info("deleted expired base backups", { count: expired.bases.length });
+      const isTakingBase = () => this.shards.some((shard) => shard.status().isTakingBase);
+      if (!source.readLog) await this.#sweeper.sweep(this.#context, catalogue, runtime.wallMs(), isTakingBase);
     }
     this.#findings = await this.#survey(catalogue);
     const isNewFork = this.#findings.forkedAtMs !== null && runtime.wallMs() - this.#startedAtMs < MINUTE_MS;

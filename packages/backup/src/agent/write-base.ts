@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { packageVersion } from "@coracle/base/cli";
+import { findLostRanges } from "../catalogue/load.ts";
 import type { Base } from "../catalogue/types.ts";
 import type { Chunks } from "../destination/types.ts";
 import { encrypt } from "../encryption.ts";
@@ -7,13 +8,14 @@ import { BackupError, isBackupError } from "../errors.ts";
 import { baseFolder, FILE_NAME, manifestKey } from "../format/names.ts";
 import { type BaseFile, decodeManifest, encodeRecord, type Manifest } from "../format/records.ts";
 import { collect } from "../prefetch.ts";
-import type { BaseFacts } from "../source.ts";
+import type { BaseFacts, ChainMember } from "../source.ts";
 import { HOUR_MS, MINUTE_MS } from "../units.ts";
 import { checkNotBehind } from "./claim.ts";
 import type { ShardContext } from "./context.ts";
 import { sleep, within } from "./runtime.ts";
+import { type ChainBackup, writeChain } from "./write-ranges.ts";
 
-/** Long, because a system may copy and check all its data before it hands over the first byte. */
+/** Without any progress. It outlasts the retries of a request and the completion of an upload. */
 const STALL_MS = HOUR_MS;
 const CLEAN_UP_MS = 30_000;
 const RETRIES = 5;
@@ -40,6 +42,7 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
   const { source, destination, shard, recipients } = context;
   const keys = new Set<string>();
   const files: BaseFile[] = [];
+  let chain: ChainBackup | undefined;
   const take = (signal: AbortSignal, extend: () => void) => {
     const write = async (name: string, content: Chunks) => {
       if (!FILE_NAME.test(name) || keys.has(folder + name))
@@ -47,13 +50,18 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
       keys.add(folder + name);
       files.push({ name, ...(await upload({ ...context, signal }, folder + name, content, extend)) });
     };
-    return source.takeBase(shard, write, signal, previous);
+    const copyChain = async (member: ChainMember) => {
+      chain = await writeChain({ ...context, signal }, member, previous, extend);
+      return chain.facts;
+    };
+    return source.takeBase(shard, write, signal, previous, { onProgress: extend, copyChain });
   };
   try {
     const facts = origin ?? (await within(context, STALL_MS, take));
     await retried(context, context.confirm);
     if (previous && !source.readLog) checkNotBehind(facts, previous);
-    await checkStored(context, folder, files);
+    const blocks = chain?.blocks;
+    await checkStored(context, folder, { files, ...(blocks && { blocks }) });
     const release = packageVersion("../../package.json", import.meta.url);
     const hasLog = source.readLog !== undefined;
     return {
@@ -63,6 +71,7 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
       recipients,
       facts: { ...facts, timeMs: Math.ceil(facts.timeMs) },
       files,
+      ...(blocks && { blocks }),
     };
   } catch (error) {
     // Retention sweeps up what this leaves.
@@ -104,9 +113,11 @@ async function upload(context: ShardContext, key: string, content: Chunks, onChu
   return { sizeBytes, sha256: hash.digest("hex") };
 }
 
-async function checkStored({ destination, signal }: ShardContext, folder: string, files: readonly BaseFile[]) {
+async function checkStored(context: ShardContext, folder: string, manifest: Pick<Manifest, "files" | "blocks">) {
+  const { destination, root, signal } = context;
   const stored = await collect(destination.list(folder, { signal }));
   const sizes = new Map(stored.map(({ key, sizeBytes }) => [key, sizeBytes]));
-  const lost = files.find(({ name, sizeBytes }) => sizes.get(folder + name) !== sizeBytes);
-  if (lost) throw new BackupError("missing", `${destination.url} accepted ${folder}${lost.name}, but has not kept it.`);
+  const file = manifest.files.find(({ name, sizeBytes }) => sizes.get(folder + name) !== sizeBytes);
+  const lost = file ? folder + file.name : manifest.blocks && (await findLostRanges(context, root))(manifest);
+  if (lost) throw new BackupError("missing", `${destination.url} accepted ${lost}, but has not kept it.`);
 }

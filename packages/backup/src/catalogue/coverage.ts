@@ -1,5 +1,7 @@
 /** Which moments can be restored: those that a base backup and its log reach in every shard that may have existed. */
+import { rangeName } from "../format/block-range.ts";
 import { type Hole, spanId } from "../format/names.ts";
+import { rangesOf } from "./block-ranges.ts";
 import { continues } from "./branches.ts";
 import { contains, subtract, type TimeRange, union } from "./ranges.ts";
 import type { Base, Branch, Catalogue } from "./types.ts";
@@ -17,7 +19,17 @@ const always: TimeRange = { fromMs: 0, toMs: Number.MAX_SAFE_INTEGER };
 
 export const hasLog = ({ bases }: Catalogue): boolean => bases.some((base) => base.hasLog);
 
-export const sizeOf = ({ files }: Base): number => files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+/** Of backups together. A range of blocks counts once, however many name it. */
+export function sizeOf(...bases: readonly Base[]): number {
+  const ranges = new Map(bases.flatMap(rangesOf).map((range) => [rangeName(range), range]));
+  return [...bases.flatMap(({ files }) => files), ...ranges.values()].reduce((sum, each) => sum + each.sizeBytes, 0);
+}
+
+/** A backup that lacks an object can't be restored, but it still tells what the store has had. */
+export function withLostBases(catalogue: Catalogue): Catalogue {
+  const bases = [...catalogue.bases, ...catalogue.unreadableBases.flatMap(({ lost }) => lost ?? [])];
+  return { ...catalogue, bases: bases.sort((a, b) => a.facts.timeMs - b.facts.timeMs) };
+}
 
 /** Also those that were removed. */
 export const allShards = ({ shardSets, bases }: Catalogue): number[] =>

@@ -92,7 +92,7 @@ export function summarizeStore(
     hasData: catalogue.hasData,
     hasLog: hasLog(catalogue),
     shards: catalogue.shardSets.at(-1)?.shards ?? allShards(catalogue),
-    sizeBytes: catalogue.bases.reduce((sum, base) => sum + sizeOf(base), 0),
+    sizeBytes: sizeOf(...catalogue.bases),
     restorableAtMs: newestMoment(catalogue) ?? null,
     ranges,
     gaps: [...catalogue.gaps.map((gap) => summarizeGap(catalogue, gap)), ...summarizeHoles(catalogue)],

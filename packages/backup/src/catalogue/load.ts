@@ -1,6 +1,7 @@
 /** Reads catalogues. It takes a request for each base backup and each start of an agent, however long the log is. */
 import type { Destination } from "../destination/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
+import { type BlockRange, parseRangeName, rangeName, rangesFolder } from "../format/block-range.ts";
 import {
   type BaseName,
   baseFolder,
@@ -51,6 +52,11 @@ export async function loadStores(
   const catalogues: Catalogue[] = [];
   for (const store of stores) catalogues.push(await loadCatalogue(access, system, store));
   return catalogues;
+}
+
+export function loadCatalogueAt(access: Access, root: string): Promise<Catalogue> {
+  const [system = "", store = ""] = root.split("/");
+  return loadCatalogue(access, system, store);
 }
 
 export async function loadCatalogue(access: Access, system: string, store: string): Promise<Catalogue> {
@@ -163,6 +169,24 @@ async function segmentsIn({ destination, signal }: Access, folder: string, span:
     const name = parseSegmentName(object.key.slice(folder.length));
     return name ? { ...name, ...object, epoch: span.epoch } : [];
   });
+}
+
+/** Leaves out those that are truncated. */
+export async function listRanges({ destination, signal }: Access, root: string): Promise<BlockRange[]> {
+  const folder = rangesFolder(root);
+  return (await collect(destination.list(folder, { signal }))).flatMap(({ key, sizeBytes }) => {
+    const range = parseRangeName(key.slice(folder.length));
+    return range?.sizeBytes === sizeBytes ? range : [];
+  });
+}
+
+/** Returns a function that finds the key of a range that a backup names, and the destination lacks. */
+export async function findLostRanges(access: Access, root: string) {
+  const stored = new Set((await listRanges(access, root)).map(rangeName));
+  return ({ blocks }: Pick<Base, "blocks">): string | undefined => {
+    const name = blocks?.ranges.find((each) => !stored.has(each));
+    return name && rangesFolder(root) + name;
+  };
 }
 
 /** The object may have been written since the catalogue was read. */

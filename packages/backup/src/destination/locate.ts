@@ -18,7 +18,7 @@ export interface ArchivePart {
 
 const INSTALLATIONS = "installations";
 const CATALOGUE = "catalogue";
-const STORE_FOLDERS = [CATALOGUE, "bases", "log", "events"];
+const STORE_FOLDERS = [CATALOGUE, "bases", "log", "events", "blocks"];
 /** A folder that is not an archive's may have any number of others. */
 const MAX_PROBED_FOLDERS = 50;
 

@@ -3,7 +3,7 @@
  *
  * - `catalogue/`: the manifests of base backups, the store's owner and parents, and empty objects whose names record
  *   spans, gaps, sets of shards, lost objects and trial restores
- * - `bases/BASE/FILE`, `log/SPAN/SEGMENT`, `log/SPAN/merged/SEGMENT`, `events/EVENTS`
+ * - `bases/BASE/FILE`, `log/SPAN/SEGMENT`, `log/SPAN/merged/SEGMENT`, `events/EVENTS`, `blocks/RANGE`
  *
  * Names hold all that planning needs, so it takes few requests and no key. Parsers return undefined for a foreign name.
  */

@@ -1,10 +1,14 @@
 /** The archive's JSON objects. They are never encrypted: the agent, which has no private key, reads them. */
 import type { Location } from "../location.ts";
 import type { BaseFacts, LogEvent } from "../source.ts";
+import { RANGE_NAME } from "./block-range.ts";
 import { FILE_NAME } from "./names.ts";
 import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
 
-export const MAX_RECORD_BYTES = 4 << 20;
+/** A manifest of this size names 4 TiB of blocks. */
+export const MAX_RECORD_BYTES = 16 << 20;
+/** Of a manifest with `blocks`. A release that took it for format 1 would restore a chain without them. */
+const RANGES_FORMAT_VERSION = 2;
 
 /** Size and checksum are those of the stored bytes, after encryption. */
 export interface BaseFile {
@@ -22,6 +26,13 @@ export interface Manifest {
   readonly recipients: readonly string[];
   readonly facts: BaseFacts;
   readonly files: readonly BaseFile[];
+  /** The blocks that one of the files leaves out, and the names of their ranges, oldest first. */
+  readonly blocks?: {
+    readonly file: string;
+    readonly first: number;
+    readonly last: number;
+    readonly ranges: readonly string[];
+  };
 }
 
 export interface EventsRecord {
@@ -88,6 +99,7 @@ const isManifest = shape({
     anchor: optional(shape({ height: isCount, hash: isText })),
   }),
   files: listOf(shape({ name: matches(FILE_NAME), sizeBytes: isCount, sha256: matches(/^[0-9a-f]{64}$/) })),
+  blocks: optional(shape({ file: isText, first: isCount, last: isCount, ranges: listOf(matches(RANGE_NAME)) })),
 });
 
 const isEventsRecord = shape({
@@ -108,7 +120,7 @@ const isParentRecord = shape({
 });
 
 export function encodeRecord(key: string, record: Manifest | EventsRecord | OwnerRecord | ParentRecord): Buffer {
-  const content = { format: FORMAT_VERSION, ...record };
+  const content = { format: "blocks" in record ? RANGES_FORMAT_VERSION : FORMAT_VERSION, ...record };
   return Buffer.from(JSON.stringify({ ...content, sha256: checksumOf(key, content) }));
 }
 
@@ -123,7 +135,7 @@ function decode(key: string, bytes: Buffer, isValid: Check): unknown {
   const { sha256, ...content } = parseObject(key, bytes);
   if (sha256 !== checksumOf(key, content)) throw wrongChecksum(key);
   const { format, ...record } = content;
-  checkVersion(key, format);
+  if (format !== RANGES_FORMAT_VERSION || !("blocks" in record)) checkVersion(key, format);
   if (!isValid(record)) throw damaged(key, "a field is missing or invalid");
   return record;
 }

@@ -24,6 +24,8 @@ export interface PodExec {
   readonly output: Writable;
   /** Gets stderr as it comes. The result has it too. */
   readonly onStderr?: ((chunk: Buffer) => void) | undefined;
+  /** Is called whenever output arrives. */
+  readonly onOutput?: (() => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -57,6 +59,7 @@ export async function execWithStreams(
   socket.on("message", (message: Buffer) => {
     const data = message.subarray(1);
     if (data.length === 0 || status !== "") return;
+    if (message[0] === CHANNEL.stdout) exec.onOutput?.();
     if (message[0] === CHANNEL.stdout && !output.write(data)) socket.pause();
     if (message[0] === CHANNEL.stderr) {
       stderr = Buffer.concat([stderr, data]).subarray(-MAX_STDERR_BYTES);

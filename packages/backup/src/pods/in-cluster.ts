@@ -5,7 +5,11 @@ import { execWithStreams } from "./exec.ts";
 
 /** `BackupContext.pipe` for a pod that runs commands in its neighbours. */
 export const pipeThrough =
-  ({ server, namespace, tls, credentials }: KubeConnection, signal: AbortSignal): BackupContext["pipe"] =>
+  (
+    { server, namespace, tls, credentials }: KubeConnection,
+    signal: AbortSignal,
+    onOutput?: () => void,
+  ): BackupContext["pipe"] =>
   async ({ name: pod, container }, command, streams) => {
     const options = defined({
       ca: (await tls.currentCa?.()) ?? tls.ca,
@@ -17,7 +21,7 @@ export const pipeThrough =
     });
     const ended = await execWithStreams(
       { server, options },
-      { namespace, pod, container, command, signal, ...streams },
+      { namespace, pod, container, command, signal, onOutput, ...streams },
     );
     return { ...ended, said: ended.stderr }; // Former name
   };

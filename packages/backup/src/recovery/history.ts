@@ -11,6 +11,7 @@ import { countBytes } from "../progress.ts";
 import type { LogEntry, ShardHistory } from "../source.ts";
 import { formatBytes, formatTime } from "../units.ts";
 import { type LogBounds, type ReadAccess, readLog } from "./read-log.ts";
+import { readRanges } from "./read-ranges.ts";
 
 export interface HistoryAccess extends ReadAccess {
   log(line: string): void;
@@ -25,11 +26,11 @@ export class HistoryReader {
   /** The files that were opened, but not read up to their checksum. */
   readonly #unchecked = new Set<BaseFile>();
   #endIndex: number | undefined;
-  #logError: BackupError | undefined;
+  #sharedError: BackupError | undefined;
 
   /** The history ends before the first entry that is later than `end`. So it is a prefix even if times step back. */
   constructor(access: HistoryAccess, route: Route, end: { readonly timeMs: number } | { readonly lastIndex: number }) {
-    const { shard, facts, files } = route.base;
+    const { shard, facts, files, blocks } = route.base;
     const total = formatBytes(sizeOf(route.base));
     const count = countBytes((sum) => access.log(`Shard ${shard}: read ${sum} of the base backup's ${total}.`));
     this.route = route;
@@ -38,6 +39,11 @@ export class HistoryReader {
     this.history = {
       shard,
       base: { ...facts, files: files.map(({ name }) => name) },
+      blocks: blocks && {
+        ...blocks,
+        height: facts.position.index,
+        read: (order) => this.#watched(readRanges(access, route.base, order, count)),
+      },
       read: (name) => this.#read(name, count),
       entries: () => this.#entries(),
       entriesBeyond: () => this.#entriesBeyond(),
@@ -49,7 +55,7 @@ export class HistoryReader {
    * stop reading early, so those files are read again.
    */
   async findFault(): Promise<{ readonly error: BackupError; readonly isInBase: boolean } | undefined> {
-    if (this.#logError) return { error: this.#logError, isInBase: false };
+    if (this.#sharedError) return { error: this.#sharedError, isInBase: false };
     try {
       for (const file of [...this.#unchecked]) for await (const _ of this.#stored(file));
       return undefined;
@@ -114,10 +120,15 @@ export class HistoryReader {
 
   async *#log(bounds: LogBounds): AsyncGenerator<readonly LogEntry[]> {
     const { branch, fromMs } = this.route;
+    if (branch) yield* this.#watched(readLog(this.#access, branch, bounds, fromMs));
+  }
+
+  /** For the log and the ranges of blocks, which backups share. */
+  async *#watched<T>(batches: AsyncIterable<T>): AsyncGenerator<T> {
     try {
-      if (branch) yield* readLog(this.#access, branch, bounds, fromMs);
+      yield* batches;
     } catch (error) {
-      if (isBackupError(error)) this.#logError = error;
+      if (isBackupError(error)) this.#sharedError = error;
       throw error;
     }
   }

@@ -13,6 +13,7 @@
 import { join } from "node:path";
 import { dataFileBytes } from "@coracle/base/lmdb";
 import type { PinnedFiles } from "@coracle/base/readers";
+import { decodeHeader } from "../block/header.ts";
 import { EvmError } from "../errors.ts";
 import type { CheckedFile } from "../lmdb/file.ts";
 import { encodeRlp } from "../rlp/encode.ts";
@@ -20,7 +21,7 @@ import { openDisk } from "../state/disk.ts";
 import { type KeptState, StateStore } from "../state/store.ts";
 import { snapshotVerifier } from "../state/verify-snapshot.ts";
 import type { BlockId } from "../state/versions.ts";
-import type { Bytes } from "../types.ts";
+import type { Bytes, Hash } from "../types.ts";
 import { ChainStore } from "./store.ts";
 import { verifiedBlocks } from "./verify-blocks.ts";
 
@@ -30,12 +31,20 @@ export const COPY_VERSION = 1n;
 export interface CopyOptions {
   /** How many of the newest blocks to copy. Default: all. Contracts can ask for the hashes of the last 256. */
   readonly blocks?: number | undefined;
+  /** Leaves out the whole blocks up to this height, which must be below the newest. `completeCopy` puts them back. */
+  readonly after?: number | undefined;
 }
 
 export interface ChainCopy {
   /** The newest block in the copy. */
   readonly newest: BlockId;
   readonly files: PinnedFiles;
+  readonly genesis: Hash;
+  /** The height of the first whole block after the genesis. */
+  oldest(): number;
+  hashAt(height: number): Hash | undefined;
+  /** A block's item, for `verifyCopiedBlock`: it is not checked here. Throws a DamageError if it is missing. */
+  blockAt(height: number): Bytes;
   /** Makes the checks of a restore on each item, and throws a DamageError instead of yielding one that fails. */
   items(options?: CopyOptions): Generator<Bytes>;
   /** Until it is closed, the chain's files grow, because they can't reuse space that becomes free. */
@@ -56,9 +65,17 @@ export function openCopy(dir: string): ChainCopy {
   return {
     newest: head.block,
     files: { dir, sizeBytes: () => dataFileBytes(join(dir, "blocks")) + dataFileBytes(join(dir, "state")) },
-    *items({ blocks = Number.POSITIVE_INFINITY } = {}) {
+    genesis: store.mark("genesis") as Hash,
+    oldest: () => oldestHeight(store, head.block),
+    hashAt: (height) => store.hashAt(BigInt(height)),
+    blockAt(height) {
+      const item = bodyAt(store, height);
+      if (!item) throw store.file.damaged("a block is missing");
+      return encodeRlp(item);
+    },
+    *items({ blocks = Number.POSITIVE_INFINITY, after = 0 } = {}) {
       yield encodeRlp([COPY_NAME, COPY_VERSION]);
-      yield* blockItems(store, head, blocks);
+      yield* after > 0 ? itemsAround(store, head.block, after) : blockItems(store, head.block.hash, blocks);
       yield* stateItems(disk.file, states.snapshot(head.root), head);
       yield encodeRlp([]);
     },
@@ -66,9 +83,37 @@ export function openCopy(dir: string): ChainCopy {
   };
 }
 
-function* blockItems(store: ChainStore, head: KeptState, count: number): Generator<Bytes> {
+function bodyAt(store: ChainStore, height: number): [block: Bytes, receipts: Bytes] | undefined {
+  const hash = store.hashAt(BigInt(height));
+  const [block, receipts] = hash ? [store.read("block", hash), store.read("receipts", hash)] : [];
+  return block && receipts && [block, receipts];
+}
+
+/** Searches, since the first releases set no mark in a chain that began with a snapshot. */
+function oldestHeight(store: ChainStore, newest: BlockId): number {
+  const genesis = decodeHeader(store.read("header", store.mark("genesis") as Hash) as Bytes);
+  let [low, high] = [Number(genesis.number) + 1, Number(newest.number)];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (bodyAt(store, middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** The items of a whole copy before and after those of the blocks from the oldest up to `after`. */
+function* itemsAround(store: ChainStore, newest: BlockId, after: number): Generator<Bytes> {
+  const oldest = oldestHeight(store, newest);
+  if (after < oldest) return yield* blockItems(store, newest.hash, Number.POSITIVE_INFINITY);
+  if (after >= newest.number) throw new EvmError("unknown-state", `This chain has no block after ${after}.`);
+  yield* blockItems(store, newest.hash, Number(newest.number) - after);
+  const [, ...headers] = blockItems(store, store.hashAt(BigInt(oldest)) as Hash, Number.POSITIVE_INFINITY);
+  yield* headers;
+}
+
+function* blockItems(store: ChainStore, newest: Hash, count: number): Generator<Bytes> {
   let left = count;
-  for (const { header, encodedHeader, body } of verifiedBlocks(store, head.block.hash)) {
+  for (const { header, encodedHeader, body } of verifiedBlocks(store, newest)) {
     yield encodeRlp(body ? [body.encoded, body.receipts] : [[encodedHeader]]);
     // Every node can create the first block from the genesis file.
     if (--left <= 0 || header.number <= 1n) return;

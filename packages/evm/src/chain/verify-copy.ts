@@ -1,5 +1,5 @@
 /** Checks a copy of a chain (copy.ts) item by item, by hashes that lead back to its newest block. */
-import { decodeBlock } from "../block/block.ts";
+import { type Block, decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { bodyRootsOf, requireSame } from "../block/process.ts";
 import { receiptsRootOf } from "../block/receipt.ts";
@@ -40,6 +40,13 @@ export async function verifyCopy(
   return reader.finish().newest;
 }
 
+/** Throws unless the header commits to the block's body and to these receipts. */
+export function verifiedReceipts(block: Block, packedReceipts: Bytes): ExecutedBlock["receipts"] {
+  const receipts = unpackReceipts(packedReceipts);
+  requireSame(block.header, { ...bodyRootsOf(block), receiptsRoot: receiptsRootOf(receipts) });
+  return receipts;
+}
+
 export class CopyReader {
   readonly #target: CopyTarget;
   /** Its number is not 0 if the chain began with the state of another one. */
@@ -72,6 +79,11 @@ export class CopyReader {
     return !this.#hasEnded;
   }
 
+  /** Lets any block or header come next, for a copy that leaves some out. */
+  skip(): void {
+    this.#expectedHash = undefined;
+  }
+
   #begin([name, version]: readonly Rlp[]): void {
     if (!areEqual(asRlpBytes(name), COPY_NAME))
       throw new EvmError("malformed", "This is not a copy of a chain: it does not begin like one.");
@@ -83,8 +95,7 @@ export class CopyReader {
   async #takeBlock(encoded: Bytes, packedReceipts: Bytes): Promise<void> {
     const block = decodeBlock(encoded);
     const id = this.#follow(block.header);
-    const receipts = unpackReceipts(packedReceipts);
-    requireSame(block.header, { ...bodyRootsOf(block), receiptsRoot: receiptsRootOf(receipts) });
+    const receipts = verifiedReceipts(block, packedReceipts);
     this.#head ??= { id, stateRoot: block.header.stateRoot };
     this.#oldest = id;
     await this.#target.block?.({ block, receipts });

@@ -30,6 +30,8 @@ import {
 import { readPassphrases } from "./passphrases.ts";
 import { ANSWERS, hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
 
+export const COPY_COMMAND = ["blockchain", "backup"];
+
 export interface Saved extends ChainTip, BackupResult {
   readonly folder: string;
   readonly sizeBytes: number;
@@ -40,9 +42,7 @@ export async function save(context: BackupContext, { parent, withKeys }: SaveOpt
   const failures: string[] = [];
   const { wallets, ...saved } = await saveFolder(parent, "blockchain", async (draft) => {
     const tip = await saveChain(context, draft, failures);
-    // The wallets come last, so that they have the key of every payment in the saved blocks.
-    const skipped = withKeys ? await saveWallets(context, draft) : [];
-    await replaceFile(join(draft, FILES.contents), checkedJson({ format: 1, files: await readdir(draft), skipped }));
+    await saveFiles(context, draft, withKeys);
     const { size } = await stat(join(draft, FILES.chain));
     return { label: `block-${tip.height}`, ...tip, sizeBytes: size, wallets: walletsText(await readBackup(draft)) };
   });
@@ -51,26 +51,39 @@ export async function save(context: BackupContext, { parent, withKeys }: SaveOpt
   return { ...saved, withKeys, text };
 }
 
+/** Call this after the chain is saved, so that the wallets have the key of every payment in its blocks. */
+export async function saveFiles(context: BackupContext, folder: string, withKeys: boolean): Promise<void> {
+  const skipped = withKeys ? await saveWallets(context, folder) : [];
+  await replaceFile(join(folder, FILES.contents), checkedJson({ format: 1, files: await readdir(folder), skipped }));
+}
+
+/** The nodes that have the whole best chain. Rejects if there is none. */
+export async function sourcesOf(context: BackupContext): Promise<readonly string[]> {
+  const chains = await chainsOf(context, await findMembers(context));
+  const sources = chains.filter((chain) => chain.hasAllBlocks && !chains.some((other) => isBehind(chain, other)));
+  if (sources.length > 0) return sources.map(({ name }) => name);
+  throw new BlockchainError(
+    "failed",
+    `No backup was made. No unpruned node answers and is up to date. See: coracle status ${targetOf(context)}`,
+  );
+}
+
 export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
   (await findMembers(context)).some(({ pod }) => pod !== undefined && isPodReady(pod));
 
 /** Adds a line to `failures` for each node that it passes over. */
 async function saveChain(context: BackupContext, draft: string, failures: string[]): Promise<ChainTip> {
-  const chains = await chainsOf(context, await findMembers(context));
-  const sources = chains.filter((chain) => chain.hasAllBlocks && !chains.some((other) => isBehind(chain, other)));
-  for (const { name } of sources) {
+  for (const name of await sourcesOf(context)) {
     try {
       const pod = { name, container: CONTAINER };
-      requireSuccess(name, await copyOutput(context, pod, ["blockchain", "backup"], join(draft, FILES.chain)));
+      requireSuccess(name, await copyOutput(context, pod, COPY_COMMAND, join(draft, FILES.chain)));
       return await checkBlocks(draft, draft, context.log);
     } catch (error) {
       if (isLocalFailure(error)) throw error;
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);
     }
   }
-  const reason =
-    failures.join("\n") || `No unpruned node answers and is up to date. See: coracle status ${targetOf(context)}`;
-  throw new BlockchainError("failed", `No backup was made. ${reason}`);
+  throw new BlockchainError("failed", `No backup was made. ${failures.join("\n")}`);
 }
 
 /** Resolves with the nodes that are scaled away, if their volumes can't be read: the agent may not create pods. */

@@ -1,19 +1,33 @@
 /** blockchain's scheduled backups. */
 import { tmpdir } from "node:os";
 import { type BackupContext, DivergedError } from "@coracle/backup";
-import { type BackupSystem, type BaseFacts, fingerprintOf, folderBackupSystem } from "@coracle/backup/archive";
+import {
+  type BackupSystem,
+  type BaseFacts,
+  chainBackupSystem,
+  fingerprintOf,
+  type PartialChain,
+} from "@coracle/backup/archive";
 import { nameOf } from "@coracle/kube";
+import { completeChain } from "../copies/chain-stream.ts";
 import { BlockchainError } from "../errors.ts";
 import { ownName } from "../names.ts";
 import type { WalletRecord } from "../wallet/file/document.ts";
-import { checkBlocks, hashesAt, readBackup, walletsText } from "./folder.ts";
-import { findMembers, isWalletClaim, usedClaims } from "./members.ts";
-import { save } from "./save.ts";
+import { checkBlocks, FILES, hashesAt, readBackup, walletsText } from "./folder.ts";
+import { CONTAINER, findMembers, isWalletClaim, usedClaims } from "./members.ts";
+import { checkLoneBlock, checkNewestBlocks } from "./new-blocks.ts";
+import { COPY_COMMAND, saveFiles, sourcesOf } from "./save.ts";
 
-export const backupSystem: BackupSystem = folderBackupSystem({
+export const backupSystem: BackupSystem = chainBackupSystem({
   name: "blockchain",
   hasPrivateKeys: true,
-  save,
+  file: FILES.chain,
+  container: CONTAINER,
+  command: COPY_COMMAND,
+  sources: sourcesOf,
+  saveFiles: (context, folder) => saveFiles(context, folder, true),
+  checkBlock: checkLoneBlock,
+  join: (partial, blocks) => completeChain(partial, blocks.last, blocks.read("oldest-first")),
   identify,
   check: checkBackup,
 });
@@ -22,21 +36,29 @@ export const backupSystem: BackupSystem = folderBackupSystem({
 const REORG_DEPTH = 6;
 
 /** Nodes on empty or old disks mine another chain from the same genesis. Its backups must not displace the real one's. */
-export async function checkBackup(folder: string, log: (line: string) => void, previous?: BaseFacts) {
+export async function checkBackup(
+  folder: string,
+  log: (line: string) => void,
+  previous?: BaseFacts,
+  part?: PartialChain,
+) {
   const backup = await readBackup(folder);
-  const { height, hash } = await checkBlocks(folder, tmpdir(), log);
-  const anchorHeight = Math.max(0, height - REORG_DEPTH);
+  const after = part?.after ?? 0;
+  const newest = part && after > 0 ? await checkNewestBlocks(part) : undefined;
+  const { height, hash } = newest ?? (await checkBlocks(folder, tmpdir(), log));
+  const anchorHeight = Math.max(after, height - REORG_DEPTH);
   const former = previous?.anchor;
-  const hashes = await hashesAt(folder, [anchorHeight, former?.height ?? 0]);
-  if (former && hashes.get(former.height) !== former.hash)
+  const hashes = newest?.hashes ?? (await hashesAt(folder, [anchorHeight, former?.height ?? 0]));
+  if (former && (former.height < after ? part?.hashes[former.height] : hashes.get(former.height)) !== former.hash)
     throw new DivergedError(`The chain, at block ${height}, lacks block ${former.height} of its last backup.`);
-  const anchorHash = hashes.get(anchorHeight);
+  const [anchorHash, gapHash] = [hashes.get(anchorHeight), newest?.hashes.get(after)];
   return {
     height,
     digest: hash,
     summary: `block ${height}, ${walletsText(backup)}`,
     holds: backup.volumes.flatMap(({ wallets }) => wallets.flatMap(keysOf)).map(fingerprintOf),
     ...(anchorHash && { anchor: { height: anchorHeight, hash: anchorHash } }),
+    ...(gapHash && { gap: { hash: gapHash } }),
   };
 }
 

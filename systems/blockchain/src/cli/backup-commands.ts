@@ -1,8 +1,9 @@
 /** `blockchain backup`, `restore` and `import-wallets`, which `coracle` runs in pods. */
 import { createInterface } from "node:readline";
 import { pipeline } from "node:stream/promises";
+import type { PartFlags } from "@coracle/backup/member";
 import { parseJson } from "@coracle/base/text";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError } from "../errors.ts";
 import type { RpcCall } from "./status.ts";
@@ -13,11 +14,15 @@ export function addBackupCommands(program: Command, call: RpcCall): void {
   program
     .command("backup")
     .description("write all blocks of the running node to standard output, without wallets")
-    .action(async () => {
-      const { streamChain } = await import("../copies/chain-stream.ts");
+    .addOption(new Option("--after <height>").hideHelp())
+    .addOption(new Option("--blocks <request>").hideHelp())
+    .action(async ({ after, blocks }: PartFlags) => {
+      const { servedChain, streamChain } = await import("../copies/chain-stream.ts");
+      const { parseAfter, serveBlocks } = await import("@coracle/backup/member");
       // A node that lacks data refuses this call, also if it has no block to refuse.
       await call("getblockcount");
-      await pipeline(streamChain(call), process.stdout, { end: false });
+      const chunks = blocks ? serveBlocks(await servedChain(call), blocks) : streamChain(call, parseAfter(after));
+      await pipeline(chunks, process.stdout, { end: false });
     });
   program
     .command("restore")

@@ -109,7 +109,7 @@ function checkHeight({ transactions }: Block, height: number): Rejection | undef
 }
 
 /** BIP 141. The block's hash does not cover witnesses, so whoever sent the block may have altered them. */
-function checkWitness(block: Block, isSegwit: boolean): Rejection | undefined {
+export function checkWitness(block: Block, isSegwit: boolean): Rejection | undefined {
   const committed = isSegwit ? committedWitness(block) : undefined;
   if (committed === undefined) {
     return block.transactions.some(hasWitness)

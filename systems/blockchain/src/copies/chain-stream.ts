@@ -2,6 +2,9 @@
  * A chain as a stream: the line `coracle-chain 1 NETWORK HEIGHT HASH`, then each block from height 1 on, after its size
  * in four bytes. The last block's hash covers all of them, and the height marks the end for a pipe that stays open.
  */
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import type { ServedChain } from "@coracle/backup/member";
 import { type NetworkName, networks } from "../consensus/params.ts";
 import { BlockchainError } from "../errors.ts";
 import { ByteQueue } from "../p2p/wire/byte-queue.ts";
@@ -25,25 +28,71 @@ const BLOCKS_AT_ONCE = 4;
 /** These newest blocks are fetched by hash, so that a reorg during the copy does not mix two branches. */
 const PINNED_BLOCKS = 100;
 
-/** Copies the active chain of a running node, through its JSON-RPC. */
-export async function* streamChain(call: Call): AsyncGenerator<Buffer> {
-  const info = (await call("getblockchaininfo")) as { chain: string; blocks: number; bestblockhash: string };
-  const pinned = await newestHashes(call, info.blocks, info.bestblockhash);
+const infoOf = async (call: Call) =>
+  (await call("getblockchaininfo")) as { chain: string; blocks: number; bestblockhash: string };
+
+/** Copies the active chain of a running node, through its JSON-RPC, without the blocks up to the height `after`. */
+export async function* streamChain(call: Call, after = 0): AsyncGenerator<Buffer> {
+  const info = await infoOf(call);
+  const pinned = await newestHashes(call, info.blocks, info.bestblockhash, after);
+  yield lineOf({ network: info.chain as NetworkName, height: info.blocks, hash: info.bestblockhash });
+  for await (const blocks of batchesOf(call, after + 1, info.blocks, pinned)) yield withSizes(blocks);
+}
+
+/** The node's chain, for the ranges of scheduled backups. The agent notices a reorg by the blocks' hashes. */
+export async function servedChain(call: Call): Promise<ServedChain> {
+  return {
+    oldest: 1,
+    height: (await infoOf(call)).blocks,
+    hashAt: async (height) => String(await call("getblockhash", height)),
+    async *blocks(first, last) {
+      for await (const blocks of batchesOf(call, first, last, new Map())) yield* blocks;
+    },
+  };
+}
+
+/** Makes a whole stream from one that was made with `after`, and the blocks up to there. */
+export async function* completeChain(
+  partial: AsyncIterable<Uint8Array>,
+  after: number,
+  older: AsyncIterable<readonly Buffer[]>,
+): AsyncGenerator<Buffer> {
+  const { tip, blocks } = await readChain(Readable.from([await buffer(partial)]), after);
+  yield lineOf(tip);
+  for await (const batch of older) yield withSizes(batch);
+  for await (const block of blocks) yield withSizes([block]);
+}
+
+const lineOf = ({ network, height, hash }: ChainTip): Buffer =>
+  Buffer.from(`coracle-chain 1 ${network} ${height} ${hash}\n`);
+
+const withSizes = (blocks: readonly Buffer[]): Buffer =>
+  Buffer.concat(blocks.flatMap((block) => [sizeOf(block), block]));
+
+async function* batchesOf(
+  call: Call,
+  first: number,
+  last: number,
+  pinned: ReadonlyMap<number, string>,
+): AsyncGenerator<readonly Buffer[]> {
   const blockAt = async (height: number): Promise<Buffer> => {
     const hash = pinned.get(height) ?? (await call("getblockhash", height));
     return Buffer.from(String(await call("getblock", hash, 0)), "hex");
   };
-  yield Buffer.from(`coracle-chain 1 ${info.chain} ${info.blocks} ${info.bestblockhash}\n`);
-  for (let first = 1; first <= info.blocks; first += BLOCKS_AT_ONCE) {
-    const length = Math.min(BLOCKS_AT_ONCE, info.blocks - first + 1);
-    const blocks = await Promise.all(Array.from({ length }, (_, index) => blockAt(first + index)));
-    yield Buffer.concat(blocks.flatMap((block) => [sizeOf(block), block]));
+  for (let next = first; next <= last; next += BLOCKS_AT_ONCE) {
+    const length = Math.min(BLOCKS_AT_ONCE, last - next + 1);
+    yield await Promise.all(Array.from({ length }, (_, index) => blockAt(next + index)));
   }
 }
 
-async function newestHashes(call: Call, tipHeight: number, tipHash: string): Promise<ReadonlyMap<number, string>> {
+async function newestHashes(
+  call: Call,
+  tipHeight: number,
+  tipHash: string,
+  after: number,
+): Promise<ReadonlyMap<number, string>> {
   const hashes = new Map([[tipHeight, tipHash]]);
-  for (let height = tipHeight; height > 1 && hashes.size < PINNED_BLOCKS; height--) {
+  for (let height = tipHeight; height > after + 1 && hashes.size < PINNED_BLOCKS; height--) {
     const header = (await call("getblockheader", hashes.get(height))) as { previousblockhash: string };
     hashes.set(height - 1, header.previousblockhash);
   }
@@ -59,8 +108,8 @@ function sizeOf(block: Buffer): Buffer {
 export const refusedCopy = (reason: string): BlockchainError =>
   new BlockchainError("malformed", `This copy of the chain is refused: ${reason}. Use another backup.`);
 
-/** Checks only the framing. The caller closes `chunks`. */
-export async function readChain(chunks: AsyncIterable<Buffer>): Promise<ChainStream> {
+/** Checks only the framing. The caller closes `chunks`. `after` is what the stream was made with. */
+export async function readChain(chunks: AsyncIterable<Buffer>, after = 0): Promise<ChainStream> {
   const iterator = chunks[Symbol.asyncIterator]();
   const queue = new ByteQueue();
   const take = async (size: number): Promise<Buffer> => {
@@ -75,7 +124,7 @@ export async function readChain(chunks: AsyncIterable<Buffer>): Promise<ChainStr
   while (!line.endsWith("\n") && line.length < MAX_LINE_BYTES) line += (await take(1)).toString("latin1");
   const tip = tipOf(line);
   async function* blocks(): AsyncGenerator<Buffer> {
-    for (let height = 1; height <= tip.height; height++) {
+    for (let height = after + 1; height <= tip.height; height++) {
       const size = (await take(4)).readUInt32LE();
       if (size > MAX_BLOCK_BYTES) throw refusedCopy(`block ${height} has an impossible size`);
       yield await take(size);

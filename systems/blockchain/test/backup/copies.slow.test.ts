@@ -8,9 +8,10 @@ import { loadConfig } from "@coracle/pod";
 import { expect, it } from "vitest";
 import { readBackup, walletsText } from "../../src/backup/folder.ts";
 import { CHAIN_ANNOTATION, CONTAINER } from "../../src/backup/members.ts";
+import { checkLoneBlock } from "../../src/backup/new-blocks.ts";
 import { restore } from "../../src/backup/restore.ts";
 import { checkBackup } from "../../src/backup/system.ts";
-import { readChain, streamChain } from "../../src/copies/chain-stream.ts";
+import { completeChain, readChain, servedChain, streamChain } from "../../src/copies/chain-stream.ts";
 import { importWallets } from "../../src/copies/import-wallets.ts";
 import { replaceChain } from "../../src/copies/load-chain.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
@@ -61,6 +62,31 @@ it("a scheduled backup tells a longer chain from emptied disks from its own, and
   expect(await check(real, facts)).toEqual(facts);
   await expect(check(emptied, facts)).rejects.toSatisfy(isDiverged);
   expect((await check(emptied)).holds).not.toEqual(facts.holds);
+});
+
+it("a copy without the old blocks is checked alone, tells another chain, and is completed by those blocks", async () => {
+  const { call, dir, wallets } = await openWholeNode([]);
+  await call("generatetoaddress", 12, await (await wallets.defaultWallet()).newAddress());
+  const partial = await buffer(streamChain(call, 5));
+  const older = await Readable.from((await servedChain(call)).blocks(1, 5)).toArray();
+  const whole = await buffer(completeChain(Readable.from([partial]), 5, Readable.from([older])));
+  expect(whole).toEqual(await buffer(streamChain(call)));
+
+  const folder = await mkdtemp(join(dir, "backup-"));
+  await writeFile(join(folder, "chain"), partial);
+  await writeFile(join(folder, "contents.json"), checkedJson({ format: 1, files: [], skipped: [] }));
+  const check = (bytes, hash) => {
+    const part = { after: 5, hashes: { 2: checkLoneBlock(older[1]).hash }, open: () => Readable.from([bytes]) };
+    return checkBackup(folder, () => undefined, { anchor: { height: 2, hash } }, part);
+  };
+  const second = await call("getblockhash", 2);
+  expect(await check(partial, second)).toMatchObject({ height: 12, gap: { hash: checkLoneBlock(older[4]).hash } });
+  await expect(check(partial, "another")).rejects.toSatisfy(isDiverged);
+  for (let at = partial.indexOf("\n") + 1; at < partial.length; at += 23) {
+    const altered = Buffer.from(partial);
+    altered[at] ^= 1;
+    await expect(check(altered, second), `byte ${at}`).rejects.toThrow();
+  }
 });
 
 it("a node that prunes and has filters takes a shorter chain, and finds the restored wallet's coins", async () => {

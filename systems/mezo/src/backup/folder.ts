@@ -1,9 +1,10 @@
 /** Reads and checks a backup's folder. */
 import { createReadStream } from "node:fs";
 import { join } from "node:path";
+import type { ChainGap, PartialChain } from "@coracle/backup/archive";
 import { parseCheckedJson } from "@coracle/base/integrity";
 import { parseJson } from "@coracle/base/text";
-import { toHex, verifyCopy } from "@coracle/evm";
+import { genesisHashOf, toHex, type verifyCopy, verifyPartialCopy } from "@coracle/evm";
 import { nameOf } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { isIdentity } from "../bridge/identity.ts";
@@ -48,11 +49,15 @@ export async function checkChain(
   folder: string,
   maps: readonly ConfigMap[],
   onBlock?: Parameters<typeof verifyCopy>[2],
-): Promise<NewestBlock> {
+  part?: PartialChain,
+): Promise<NewestBlock & { readonly gap?: ChainGap | undefined }> {
   const path = join(folder, FILES.chain);
   const genesis = evmGenesis(genesisAmong(maps));
-  const { number, hash } = await verifyCopy(createReadStream(path), genesis, onBlock).catch((cause: unknown) => {
+  if (part?.after && part.genesis !== toHex(genesisHashOf(genesis)))
+    throw new MezoError("invalid", `Its chain begins with ${part.genesis}, which is not the block of ${GENESIS.map}.`);
+  const checking = verifyPartialCopy(part?.open() ?? createReadStream(path), { after: part?.after, genesis, onBlock });
+  const { number, hash, gap } = await checking.catch((cause: unknown) => {
     throw new MezoError("invalid", `${path} can't be restored: ${messageOf(cause)}`, { cause });
   });
-  return { height: Number(number), hash: toHex(hash) };
+  return { height: Number(number), hash: toHex(hash), ...(gap && { gap }) };
 }

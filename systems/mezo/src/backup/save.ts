@@ -26,6 +26,8 @@ import { readRecord } from "./ethereum-record.ts";
 import { checkChain } from "./folder.ts";
 import { isSpare, keystoresOf, readKeySecrets } from "./keys.ts";
 
+export const COPY_COMMAND = ["mezod", "backup", "--home", HOME];
+
 export interface Saved {
   readonly folder: string;
   readonly height: number;
@@ -42,11 +44,8 @@ export async function save(
   const pods = await sourcePods(context);
   const failures: string[] = [];
   const saved = await saveFolder(parent, "mezo", async (draft) => {
-    const objects = await readObjects(context, withKeys);
-    if (withKeys) await requireAllKeystores(context, objects);
+    const objects = await saveObjects(context, draft, withKeys);
     const height = await copyFromAny(pods, (name) => copyChain(context, name, draft, objects), failures);
-    const text = checkedJson({ ...objects, ethereum: await recordOfAny(context, pods) });
-    await writeFile(join(draft, FILES.objects), jsonText(JSON.parse(text)), { mode: 0o600 });
     return { label: `block-${height}`, height, sizeBytes: (await stat(join(draft, FILES.chain))).size };
   });
   const keys = withKeys ? "It has the validators' keys: keep it secret." : "It has no keys.";
@@ -57,11 +56,20 @@ export async function save(
   };
 }
 
+/** Writes all of a backup but its chain. */
+export async function saveObjects(context: BackupContext, folder: string, withKeys: boolean): Promise<SavedObjects> {
+  const objects = await readObjects(context, withKeys);
+  if (withKeys) await requireAllKeystores(context, objects);
+  const text = checkedJson({ ...objects, ethereum: await recordOfAny(context, await sourcePods(context)) });
+  await writeFile(join(folder, FILES.objects), jsonText(JSON.parse(text)), { mode: 0o600 });
+  return objects;
+}
+
 export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
   (await runningValidators(context)).some(isPodReady);
 
 /** Prefers ready validators, because the others have fewer blocks. */
-async function sourcePods(context: BackupContext): Promise<readonly Pod[]> {
+export async function sourcePods(context: BackupContext): Promise<readonly Pod[]> {
   const running = await runningValidators(context);
   if (running.length > 0) return running.some(isPodReady) ? running.filter(isPodReady) : running;
   throw new MezoError(
@@ -89,8 +97,7 @@ async function copyFromAny(
 
 async function copyChain(context: BackupContext, name: string, draft: string, objects: SavedObjects): Promise<number> {
   const file = join(draft, FILES.chain);
-  const command = ["mezod", "backup", "--home", HOME];
-  const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
+  const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, COPY_COMMAND, file);
   if (code !== 0) throw new MezoError("invalid", stderr.trim() || `mezod ended with code ${code}.`);
   // Checked here too, because of the way here, and because a validator of an earlier release checks nothing.
   return (await checkChain(draft, objects.configMaps)).height;

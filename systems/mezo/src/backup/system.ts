@@ -1,22 +1,35 @@
 /** mezo's scheduled backups. */
 import { DivergedError } from "@coracle/backup";
-import { type BackupSystem, type BaseFacts, fingerprintOf, folderBackupSystem } from "@coracle/backup/archive";
-import { toHex } from "@coracle/evm";
+import {
+  type BackupSystem,
+  type BaseFacts,
+  chainBackupSystem,
+  fingerprintOf,
+  type PartialChain,
+} from "@coracle/backup/archive";
+import { completeCopy, toHex, verifyCopiedBlock } from "@coracle/evm";
+import { nameOf } from "@coracle/kube";
 import { consensusStartOf } from "../genesis/consensus-start.ts";
-import { GENESIS, readConfigMap } from "./context.ts";
+import { CONTAINER, FILES, GENESIS, readConfigMap } from "./context.ts";
 import { checkChain, genesisAmong, readSavedObjects } from "./folder.ts";
-import { save } from "./save.ts";
+import { COPY_COMMAND, saveObjects, sourcePods } from "./save.ts";
 
-export const backupSystem: BackupSystem = folderBackupSystem({
+export const backupSystem: BackupSystem = chainBackupSystem({
   name: "mezo",
   hasPrivateKeys: true,
-  save,
+  file: FILES.chain,
+  container: CONTAINER,
+  command: COPY_COMMAND,
+  sources: async (context) => (await sourcePods(context)).map(nameOf),
+  saveFiles: async (context, folder) => void (await saveObjects(context, folder, true)),
+  checkBlock: verifyCopiedBlock,
+  join: (partial, blocks) => completeCopy(partial, blocks.height - blocks.last, blocks.read("newest-first")),
   // Not the hash of the genesis: a new installation may begin another chain from the same one.
   async identify(context) {
     const { metadata } = await readConfigMap(context, GENESIS.map);
     return String(metadata?.uid).slice(0, 13);
   },
-  check: (folder, _log, previous) => checkBackup(folder, previous),
+  check: (folder, _log, previous, part) => checkBackup(folder, previous, part),
 });
 
 /**
@@ -24,17 +37,19 @@ export const backupSystem: BackupSystem = folderBackupSystem({
  * real one's. Blocks are final, so a backup has the last block of the `previous` one, unless a restore has begun a new
  * revision. If that block's header is pruned, only the height can be compared.
  */
-export async function checkBackup(folder: string, previous?: BaseFacts) {
+export async function checkBackup(folder: string, previous?: BaseFacts, part?: PartialChain) {
   const { configMaps, secrets, spareSecrets = [] } = await readSavedObjects(folder);
   const start = consensusStartOf(genesisAmong(configMaps));
-  let hasOtherBlock = false;
-  const { height, hash } = await checkChain(folder, configMaps, (block) => {
-    if (Number(block.number) === previous?.position.index) hasOtherBlock = toHex(block.hash) !== previous.digest;
-  });
+  let formerHash = previous && part?.hashes[previous.position.index];
+  const onBlock: Parameters<typeof checkChain>[2] = (block) => {
+    if (Number(block.number) === previous?.position.index) formerHash = toHex(block.hash);
+  };
+  const { height, hash, gap } = await checkChain(folder, configMaps, onBlock, part);
   if (previous) {
     const { epoch, index } = previous.position;
     const isRestored = start.revision > epoch && height >= start.height - 1;
-    const isContinued = start.revision === epoch && height >= index && !hasOtherBlock;
+    const isContinued =
+      start.revision === epoch && height >= index && (formerHash ?? previous.digest) === previous.digest;
     if (!isRestored && !isContinued)
       throw new DivergedError(
         `The chain, at block ${height}, does not continue its last backup, of block ${index}. If the validators have lost their disks, stop the sidecar and restore: see docs/guides/mezo-disaster-recovery.md.`,
@@ -47,5 +62,6 @@ export async function checkBackup(folder: string, previous?: BaseFacts) {
     digest: hash,
     summary: `block ${height}, ${secrets.length} keystores`,
     holds,
+    gap,
   };
 }

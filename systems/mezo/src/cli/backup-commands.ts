@@ -1,5 +1,6 @@
 /** `mezod backup`, `backups` and `restore`. */
-import type { Command } from "commander";
+import type { PartFlags } from "@coracle/backup/member";
+import { type Command, Option } from "commander";
 import type { CommandContext } from "./shared.ts";
 
 const ABOUT_BACKUP = `Writes the chain to standard output: all blocks, receipts and the newest state. The node may run meanwhile.
@@ -19,9 +20,11 @@ export function addBackupCommand(program: Command, { home, note }: CommandContex
     .command("backup")
     .summary("write a copy of the chain to standard output")
     .description(ABOUT_BACKUP)
-    .action(async () => {
+    .addOption(new Option("--after <height>").hideHelp())
+    .addOption(new Option("--blocks <request>").hideHelp())
+    .action(async (part: PartFlags) => {
       const { writeCopy } = await import("../node/copies.ts");
-      note(JSON.stringify(await writeCopy(home(), process.stdout)));
+      note(JSON.stringify(await writeCopy(home(), process.stdout, part)));
     });
 }
 

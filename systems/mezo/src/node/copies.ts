@@ -5,10 +5,11 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
+import { type PartFlags, parseAfter, serveBlocks } from "@coracle/backup/member";
 import { renameDurably } from "@coracle/base/files";
 import { Quarantine } from "@coracle/base/integrity";
 import { whileReading } from "@coracle/base/readers";
-import { type Chain, checkChainFiles, openChain, openCopy, openStateStore, toHex } from "@coracle/evm";
+import { blocksOfCopy, type Chain, checkChainFiles, openChain, openCopy, openStateStore, toHex } from "@coracle/evm";
 import { lockFolder } from "@coracle/wal";
 import { MezoError } from "../errors.ts";
 import type { LastBlock } from "../genesis/consensus-start.ts";
@@ -34,16 +35,19 @@ export interface RestoredCopy extends LastBlock {
 const RECENT_STATES = 128n;
 
 /** Writes a copy of the chain. Also works while the node runs. Rejects with a DamageError if a restore would refuse it. */
-export async function writeCopy(home: Home, output: Writable): Promise<NewestBlock> {
+export async function writeCopy(home: Home, output: Writable, part: PartFlags = {}): Promise<NewestBlock> {
   const { data } = await configuredHome(home);
   if ((await Quarantine.open(data)).phase === "copying")
     throw new MezoError("missing", "This node is being repaired, and has only a part of the chain. Back up another.");
   if (existsSync(lossFileOf(data)))
     throw new MezoError("missing", "This node lacks blocks that the chain has had. See: coracle status mezo");
-  if (!ignoresDamage()) await checkChainFiles(join(data, "evm"));
+  const after = parseAfter(part.after);
+  // Checking all pages would cost what the chain's height does. What a part reads is checked by its hashes.
+  if (!ignoresDamage() && after === 0 && !part.blocks) await checkChainFiles(join(data, "evm"));
   const copy = openCopy(join(data, "evm"));
   try {
-    await whileReading({ owner: "The backup", files: copy.files }, copy.items(), async (items, signal) => {
+    const chunks = part.blocks ? serveBlocks(blocksOfCopy(copy), part.blocks) : copy.items({ after });
+    await whileReading({ owner: "The backup", files: copy.files }, chunks, async (items, signal) => {
       for await (const item of items) if (!output.write(item)) await once(output, "drain", { signal });
     });
   } finally {

@@ -28,10 +28,13 @@ import { mayHaveOtherKey } from "./other-key.ts";
 const namesIn = async (dir: string): Promise<readonly string[]> =>
   (await readdir(dir).catch(() => [])).filter((name) => name !== "lost+found");
 
-/** Writes a backup. The sequencer continues to make blocks meanwhile. */
-export async function* writeBackup({ state, node }: Pick<Sequencer, "state" | "node">): AsyncGenerator<Bytes> {
+/** Writes a backup. The sequencer continues to make blocks meanwhile. For `after`, see `sealed-blocks.ts`. */
+export async function* writeBackup(
+  { state, node }: Pick<Sequencer, "state" | "node">,
+  after = 0,
+): AsyncGenerator<Bytes> {
   const height = Number(node.chain.head.number);
-  const { at, chunks } = await state.snapshot("a backup");
+  const { at, chunks } = await state.snapshot("a backup", after);
   try {
     yield encodeHead(at, height);
     yield* chunks;

@@ -1,6 +1,7 @@
 /** `mojave-sequencer backup`, `restore`, `backups` and `export-keys`. */
 import { pipeline } from "node:stream/promises";
-import type { Command } from "commander";
+import type { PartFlags } from "@coracle/backup/member";
+import { type Command, Option } from "commander";
 import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/client.ts";
@@ -25,11 +26,12 @@ replaces them on Bitcoin, and coins that were withdrawn in them become a shortfa
 
 export function addBackupCommands(root: Command): void {
   const backup = root.command("backup").summary("writes a backup to standard output").description(ABOUT_BACKUP);
+  backup.addOption(new Option("--after <height>").hideHelp()).addOption(new Option("--blocks <request>").hideHelp());
   addOptions(backup, DATADIR).action(async () => {
-    const dir = backup.opts<SequencerSettings>().datadir;
+    const { datadir, after, blocks } = backup.opts<SequencerSettings & PartFlags>();
     if (process.stdout.isTTY)
       throw new MojaveError("usage", "A backup is not text: send it to a file, with mojave-sequencer backup > FILE");
-    await pipeline(readBackup(dir), process.stdout, { end: false });
+    await pipeline(readBackup(datadir, { after, blocks }), process.stdout, { end: false });
   });
   const restore = root.command("restore").summary("fills an empty folder from a backup").description(ABOUT_RESTORE);
   addOptions(restore, RESTORE_OPTIONS)

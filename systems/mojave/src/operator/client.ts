@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import type { PartFlags } from "@coracle/backup/member";
 import { MojaveError, type MojaveErrorCode } from "../errors.ts";
 
 /** Maximum size of a request or an answer. */
@@ -51,8 +52,8 @@ const post = (dir: string, path: string, parameters: object): Promise<IncomingMe
   });
 
 /** Yields what `backup/copy.ts` writes. Throws if the sequencer can't complete it. */
-export async function* readBackup(dir: string): AsyncGenerator<Buffer> {
-  const response = await post(dir, BACKUP, {});
+export async function* readBackup(dir: string, part: PartFlags = {}): AsyncGenerator<Buffer> {
+  const response = await post(dir, BACKUP, part);
   yield* response;
   const failure = response.trailers[FAILURE_TRAILER];
   if (failure) throw new MojaveError("invalid", `The backup is not complete: ${decodeURIComponent(failure)}`);

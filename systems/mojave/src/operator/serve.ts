@@ -3,8 +3,10 @@ import { rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { type PartFlags, parseAfter } from "@coracle/backup/member";
 import { DamageError, damageIn } from "@coracle/base/integrity";
 import { writeBackup } from "../backup/copy.ts";
+import { writeSealedBlocks } from "../backup/sealed-blocks.ts";
 import { codeOf, MojaveError, type MojaveErrorCode, messageOf } from "../errors.ts";
 import { calls, type OperatorSources } from "./calls.ts";
 import { type Answer, BACKUP, FAILURE_TRAILER, socketIn, textOf } from "./client.ts";
@@ -20,7 +22,7 @@ export interface OperatorServer {
 export async function serveOperator(dir: string, sources: OperatorSources): Promise<OperatorServer> {
   const path = socketIn(dir);
   const server = createServer((incoming, response) => {
-    if (incoming.url === BACKUP) return sendBackup(response, sources);
+    if (incoming.url === BACKUP) return sendBackup(dir, incoming, response, sources);
     answerTo(incoming, sources)
       .catch((error: unknown): Answer => {
         const code = (codeOf(error) ?? "refused") as MojaveErrorCode;
@@ -43,14 +45,20 @@ export async function serveOperator(dir: string, sources: OperatorSources): Prom
 }
 
 /** Sends a backup. If it fails, the stream ends early, and a trailer says why. */
-function sendBackup(response: ServerResponse, { sequencer }: OperatorSources): void {
+function sendBackup(
+  dir: string,
+  incoming: IncomingMessage,
+  response: ServerResponse,
+  { sequencer }: OperatorSources,
+): void {
   const { guard } = sequencer;
   async function* chunks(): AsyncGenerator<Uint8Array> {
     const known = guard.problem();
     try {
       // Members that merely differ are copied: an operator needs both before choosing one.
       if (known && known.state !== "diverged") throw new DamageError(known);
-      yield* writeBackup(sequencer);
+      const { after, blocks }: PartFlags = JSON.parse((await textOf(incoming)) || "{}");
+      yield* blocks ? writeSealedBlocks(dir, sequencer, blocks) : writeBackup(sequencer, parseAfter(after));
     } catch (error) {
       const damage = damageIn(error);
       if (damage && damage !== known) guard.onDamage(damage);

@@ -17,6 +17,12 @@ export interface ListOptions {
   readonly limit?: number;
 }
 
+/** Both ends belong to it. */
+export interface NameRange {
+  readonly first: string;
+  readonly last: string;
+}
+
 export type NamedValue = readonly [name: string, value: Bytes];
 /** A value of undefined removes the record. */
 export type RecordChange = readonly [name: string, value: Bytes | undefined];
@@ -28,9 +34,9 @@ export interface RecordStore extends Records {
   replace(values: Iterable<NamedValue>): void;
   /**
    * All records as they are now, however long reading them takes and whatever is written meanwhile. The caller must
-   * read to the end or break off the iteration.
+   * read to the end or break off the iteration. Those in `without` are not even read.
    */
-  copy(): Iterable<NamedValue>;
+  copy(without?: NameRange): Iterable<NamedValue>;
   /** Resolves once everything that was written is on disk. */
   flush(): Promise<void>;
   close(): Promise<void>;

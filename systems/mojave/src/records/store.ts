@@ -6,7 +6,7 @@ import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum
 import { open } from "lmdb";
 import { MojaveError } from "../errors.ts";
 import { FORMAT_KEY, FORMAT_ROW, RecordsFile, type Table } from "./file.ts";
-import type { ListOptions, NamedValue, RecordChange, RecordStore } from "./records.ts";
+import type { ListOptions, NamedValue, NameRange, RecordChange, RecordStore } from "./records.ts";
 
 /** Sorts after every character that a name can contain. */
 const END = "\uffff";
@@ -115,12 +115,20 @@ class LmdbRecords implements StoredRecords {
     this.#db.resetReadTxn();
   }
 
-  copy(): Iterable<NamedValue> {
+  copy(without?: NameRange): Iterable<NamedValue> {
     this.refresh();
     const transaction = this.#db.useReadTransaction();
     const file = this.#file;
-    const stored = file.from(Buffer.from(BEGIN), false, transaction);
-    const rows = this.#writeBehind.range(this.#db, stored, (key) => !FORMAT_KEY.equals(key));
+    const [first, last] = without ? [Buffer.from(without.first), Buffer.from(without.last)] : [];
+    const isLeftOut = (key: Bytes) => first && last && first.compare(key) <= 0 && last.compare(key) >= 0;
+    function* stored() {
+      for (const row of file.from(Buffer.from(BEGIN), false, transaction)) {
+        if (first && first.compare(row.key) <= 0) break;
+        yield row;
+      }
+      if (last) for (const row of file.from(last, false, transaction)) if (!isLeftOut(row.key)) yield row;
+    }
+    const rows = this.#writeBehind.range(this.#db, stored(), (key) => !FORMAT_KEY.equals(key) && !isLeftOut(key));
     const records = (function* (): Generator<NamedValue> {
       try {
         yield ["", new Uint8Array()];

@@ -2,7 +2,8 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Bytes, toHex, verifyCopy } from "@coracle/evm";
+import type { ChainGap, PartialChain } from "@coracle/backup/archive";
+import { type Bytes, toHex, type verifyCopy, verifyPartialCopy } from "@coracle/evm";
 import { ROLLUP_FILE } from "../backup/context.ts";
 import { BITCOIN_RECORDS, excerptOf } from "../backup/excerpt.ts";
 import { readHead } from "../backup/header.ts";
@@ -19,6 +20,7 @@ export interface CheckedBackup {
   readonly hash: string;
   /** Only the private keys, the location, `BITCOIN_RECORDS`, and the newest batches and payouts. */
   readonly records: Records;
+  readonly gap?: ChainGap;
 }
 
 type OnBlock = Parameters<typeof verifyCopy>[2];
@@ -28,8 +30,8 @@ const KEPT_PREFIXES = ["later-key/", "batch/", "payout/"];
 const KEPT_PER_PREFIX = 100;
 
 /** Rejects with what is wrong. Whether the backup has the cluster's genesis is for its sequencers to say. */
-export async function checkBackup(file: string, onBlock?: OnBlock): Promise<CheckedBackup> {
-  const input = createReadStream(file);
+export async function checkBackup(file: string, onBlock?: OnBlock, part?: PartialChain): Promise<CheckedBackup> {
+  const input = part?.open() ?? createReadStream(file);
   try {
     const snapshot = await readSnapshot((await readHead(input)).rest);
     const kept = new Map<string, Bytes>();
@@ -41,8 +43,8 @@ export async function checkBackup(file: string, onBlock?: OnBlock): Promise<Chec
           kept.set(name, Uint8Array.from(value));
       dropOldest(kept);
     }
-    const { number, hash } = await verifyCopy(snapshot.chain(), undefined, onBlock);
-    return { height: Number(number), hash: toHex(hash), records: excerptOf(kept) };
+    const { number, hash, gap } = await verifyPartialCopy(snapshot.chain(), { after: part?.after, onBlock });
+    return { height: Number(number), hash: toHex(hash), records: excerptOf(kept), ...(gap && { gap }) };
   } finally {
     input.destroy();
   }
@@ -61,13 +63,18 @@ export interface OpenedBackup extends CheckedBackup {
 }
 
 /** Checks a backup's folder, or a single file such as `mojave-sequencer backup` writes. Rejects with `invalid`. */
-export async function openBackup(path: string, log: (line: string) => void, onBlock?: OnBlock): Promise<OpenedBackup> {
+export async function openBackup(
+  path: string,
+  log: (line: string) => void,
+  onBlock?: OnBlock,
+  part?: PartialChain,
+): Promise<OpenedBackup> {
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory();
   const file = isFolder ? join(path, ROLLUP_FILE) : path;
   const custody = isFolder ? await savedCustody(path) : undefined;
   log("checking the backup");
   try {
-    return { ...(await checkBackup(file, onBlock)), file, custody };
+    return { ...(await checkBackup(file, onBlock, part)), file, custody };
   } catch (cause) {
     const reason = messageOf(cause).replace(/\.?$/, ".");
     throw new MojaveError("invalid", `${file} can't be restored: ${reason} Nothing was changed.`, { cause });

@@ -10,6 +10,7 @@ import type { SequencerStatus } from "../operator/status.ts";
 import { checkBackup } from "./check.ts";
 import { runningPods, statusIn } from "./cluster.ts";
 
+export const COPY_COMMAND = ["mojave-sequencer", "backup"];
 const KEEP_KEYS = "Keep a copy of each, apart from the others: mojave-signer export-key --with-custody";
 
 export interface Saved {
@@ -30,20 +31,25 @@ export async function save(
       "A rollup can't go on without its key, so every backup has it. Keep backups secret.",
     );
   const pods = await sourcePods(context, isSafetyCopy);
-  // CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins.
-  const settings = await context.kube
-    .get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace: context.namespace })
-    .catch(ifFound);
-  const custody = settings?.data?.CUSTODY;
-  const { failures, ...saved } = await saveFolder(parent, "mojave", async (draft) => {
+  const { failures, custody, ...saved } = await saveFolder(parent, "mojave", async (draft) => {
     const file = join(draft, ROLLUP_FILE);
     const { height, failures } = await copyFromAny(context, pods, file);
-    if (custody) await writeFile(join(draft, CUSTODY_FILE), `${custody}\n`, { mode: 0o600 });
-    return { label: `block-${height}`, height, failures, sizeBytes: (await stat(file)).size };
+    const custody = await saveCustody(context, draft);
+    return { label: `block-${height}`, height, failures, custody, sizeBytes: (await stat(file)).size };
   });
   const text = `The rollup up to block ${saved.height} is in ${saved.folder}, with the sequencers' key: keep it secret.`;
   const keys = custody ? [`The signers' keys are not in it. ${KEEP_KEYS}`] : [];
   return { ...saved, text: [...failures, text, ...keys].join("\n") };
+}
+
+/** CUSTODY has only public keys, but all of them are needed to rebuild the multisig's script and spend its coins. */
+export async function saveCustody(context: BackupContext, folder: string): Promise<string | undefined> {
+  const settings = await context.kube
+    .get(resources.configMaps, ownName(context, CUSTODY_MAP), { namespace: context.namespace })
+    .catch(ifFound);
+  const custody = settings?.data?.CUSTODY;
+  if (custody) await writeFile(join(folder, CUSTODY_FILE), `${custody}\n`, { mode: 0o600 });
+  return custody;
 }
 
 export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
@@ -54,8 +60,7 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
   const failures: string[] = [];
   for (const name of pods) {
     try {
-      const command = ["mojave-sequencer", "backup"];
-      const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, command, file);
+      const { code, stderr } = await copyOutput(context, { name, container: CONTAINER }, COPY_COMMAND, file);
       if (code !== 0) throw new MojaveError("invalid", stderr.trim());
       context.log("checking the copy");
       return { height: (await checkBackup(file)).height, failures };
@@ -71,7 +76,7 @@ async function copyFromAny(context: BackupContext, pods: readonly string[], file
 }
 
 /** Standbys first, so that the leader has its time for blocks. */
-async function sourcePods(context: BackupContext, isSafetyCopy: boolean): Promise<readonly string[]> {
+export async function sourcePods(context: BackupContext, isSafetyCopy = false): Promise<readonly string[]> {
   const { kube, namespace } = context;
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `app=${ownName(context, CONTAINER)}` });
   const ready = items.filter(isPodReady);

@@ -24,7 +24,7 @@ const PART_BYTES = 256 << 10;
 const MAX_BYTES = 80 << 20;
 
 export interface Snapshot {
-  readonly hasFloor?: boolean;
+  readonly hasFloor?: boolean | undefined;
   readonly waiting: readonly Bytes[];
   readonly records: Iterable<NamedValue>;
   readonly chain: Iterable<Bytes>;
@@ -32,11 +32,29 @@ export interface Snapshot {
 
 export function* encodeSnapshot({ hasFloor, waiting, records, chain }: Snapshot): Generator<Bytes> {
   const checksum = runningChecksum();
-  yield part([Buffer.from(NAME), hasFloor ? FLOOR_VERSION : VERSION, waiting, checksum(waiting)]);
+  yield firstPart({ hasFloor, waiting }, checksum);
   yield* recordParts(records, checksum);
   yield new Uint8Array(PREFIX_BYTES);
   yield* chain;
 }
+
+/** The same snapshot with more records, and with the chain that `editChain` makes of its own. */
+export async function* extendSnapshot(
+  chunks: AsyncIterable<Bytes>,
+  records: AsyncIterable<readonly NamedValue[]>,
+  editChain: (chain: AsyncIterable<Bytes>) => AsyncIterable<Bytes>,
+): AsyncGenerator<Bytes> {
+  const snapshot = await readSnapshot(chunks);
+  const checksum = runningChecksum();
+  yield firstPart(snapshot, checksum);
+  for (const source of [snapshot.records(), records])
+    for await (const batch of source) yield* recordParts(batch, checksum);
+  yield new Uint8Array(PREFIX_BYTES);
+  yield* editChain(snapshot.chain());
+}
+
+const firstPart = ({ hasFloor, waiting }: Pick<Snapshot, "hasFloor" | "waiting">, checksum: Checksum): Bytes =>
+  part([Buffer.from(NAME), hasFloor ? FLOOR_VERSION : VERSION, waiting, checksum(waiting)]);
 
 type Checksum = (fields: readonly Bytes[]) => number;
 
@@ -72,6 +90,7 @@ function part(content: RlpInput): Bytes {
 }
 
 export interface SnapshotReader {
+  readonly hasFloor: boolean;
   readonly waiting: readonly Bytes[];
   /** Read the records to the end before reading the chain. */
   records(): AsyncIterable<readonly NamedValue[]>;
@@ -91,6 +110,7 @@ export async function readSnapshot(chunks: AsyncIterable<Bytes>): Promise<Snapsh
   };
   verify(waiting, firstCrc);
   return {
+    hasFloor: version[0] === FLOOR_VERSION,
     waiting: waiting.map((raw) => Uint8Array.from(raw)),
     async *records() {
       for (let next = await input.part(); next; next = await input.part())

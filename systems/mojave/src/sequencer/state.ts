@@ -38,7 +38,7 @@ import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
 import { changesAfterMints, mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
 import type { NamedValue, RecordChange, RecordStore } from "../records/records.ts";
-import { oldSeals } from "../records/seals.ts";
+import { oldSeals, sealNames } from "../records/seals.ts";
 import type { StoredRecords } from "../records/store.ts";
 import { markFinality } from "../settlement/finality.ts";
 import { recordedFinality } from "../settlement/status.ts";
@@ -220,7 +220,8 @@ export class SequencerState implements StateMachine {
     return this.#isConsistent ? digestPart(records, node.chain.headHash, cursor) : undefined;
   }
 
-  async snapshot(owner = "a snapshot") {
+  /** `after` leaves out the blocks up to that height, and their seals. */
+  async snapshot(owner = "a snapshot", after = 0) {
     const { records, chainDir, node } = this.#options;
     // The copy reads the chain's files, which must have every block that was applied.
     while (node.chain.settled()) await node.chain.flush();
@@ -235,13 +236,13 @@ export class SequencerState implements StateMachine {
       opened.push(checkpoints.close);
       const copy = openCopy(chainDir);
       opened.push(copy.close);
-      const stored = records.copy();
+      const stored = records.copy(after > 0 ? sealNames(copy.oldest(), after) : undefined);
       opened.push(() => stored[Symbol.iterator]().return?.());
       const parts = encodeSnapshot({
         hasFloor: records.get(recordNames.minVersion) !== undefined,
         waiting: this.#pooledTransactions,
         records: withCheckpoints(stored, checkpoints.pieces),
-        chain: copy.items(),
+        chain: copy.items({ after }),
       });
       return { at, chunks: watchStream({ owner, files: copy.files }, parts, release) };
     } catch (error) {

@@ -1,13 +1,17 @@
 /** A rollup that is restored from a backup continues from there, with its key, its coins and its transactions. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { type Bytes, fromHex } from "@coracle/evm";
 import { beforeAll, expect, it, vi } from "vitest";
 import { replaceByBackup, restoreBackup, writeBackup } from "../../src/backup/copy.ts";
+import { checkSealedBlock, completeBackup, writeSealedBlocks } from "../../src/backup/sealed-blocks.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { openRecords } from "../../src/records/store.ts";
+import { checkBackup } from "../../src/recovery/check.ts";
 import { localRecordNames } from "../../src/sequencer/log-position.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 import { tempDir } from "../support/temporary.ts";
@@ -32,6 +36,37 @@ beforeAll(async () => {
 async function* stream(parts: readonly Bytes[]): AsyncGenerator<Bytes> {
   yield* parts;
 }
+
+it("a backup without the old blocks and their seals is completed by them", async () => {
+  await using group = await TestSequencers.create();
+  const leader = await group.start("a");
+  await vi.waitUntil(() => leader.node.chain.head.number > 0n, SOON);
+  while (leader.node.chain.head.number < 4n) await pay(leader, WALLET, "1");
+  const request = JSON.stringify({ heights: [], first: 1, last: 3, maxBytes: 1 << 20 });
+  const frames: Buffer[] = [];
+  for (let rest = await buffer(writeSealedBlocks(group.dirOf("a"), leader, request)); rest.length > 0; ) {
+    frames.push(rest.subarray(4, 4 + rest.readUInt32BE()));
+    rest = rest.subarray(4 + rest.readUInt32BE());
+  }
+  const older = frames.slice(1);
+  const partial = await buffer(writeBackup(leader, 3));
+  const seals = [1n, 2n, 3n, 4n].map((number) => leader.records.get(recordNames.seal(number)));
+  expect(seals.map((seal) => partial.includes(Buffer.from(seal)))).toEqual([false, false, false, true]);
+  const { height, gap } = await checkBackup("", undefined, {
+    after: 3,
+    hashes: {},
+    open: () => Readable.from([partial]),
+  });
+  expect(gap.hash).toBe(checkSealedBlock(older[2]).hash);
+
+  const read = (order) => Readable.from([order === "newest-first" ? older.toReversed() : older]);
+  const whole = completeBackup(stream([partial]), { file: "rollup", first: 1, last: 3, height, read });
+  const dir = join(work, "completed");
+  expect(await restoreBackup({ dir, id: "a", network: await readNetwork() }, whole)).toBe(height);
+  const records = openRecords(join(dir, "records"));
+  expect([...records.list("seal/", { limit: 4 })].map(([, seal]) => seal)).toEqual(seals);
+  await records.close();
+});
 
 it("a restore keeps the old data folder if it is another rollup's, whose key may hold coins, and deletes it otherwise", async () => {
   const kept: string[] = [];

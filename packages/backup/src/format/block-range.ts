@@ -1,0 +1,41 @@
+/**
+ * A range of a chain's blocks: `blocks/FIRST-LAST.PARENT.HASH.KEY.LEVEL.SIZE.blocks`, an envelope of the kind "CBLK" with
+ * the frames of block-stream.ts. The name follows from the content. So a listing tells an agent without a private key which
+ * blocks it need not upload, and a lost range that is uploaded again serves every backup that names it.
+ */
+import { createHash } from "node:crypto";
+
+export interface BlockRange {
+  readonly first: number;
+  readonly last: number;
+  /** The `blockId` of the block before the first, and of the last. */
+  readonly parent: string;
+  readonly hash: string;
+  /** The `keyId` of its public keys. */
+  readonly key: string;
+  /** How often smaller ranges were merged to make it. */
+  readonly level: number;
+  /** As it is stored. */
+  readonly sizeBytes: number;
+}
+
+export const RANGE_NAME =
+  /^(\d{10,16})-(\d{10,16})\.([0-9a-f]{32})\.([0-9a-f]{32})\.([0-9a-f]{16}|plain)\.(\d{1,2})\.(\d{1,10})\.blocks$/;
+
+const digestOf = (text: string, digits: number) => createHash("sha256").update(text).digest("hex").slice(0, digits);
+const pad = (height: number) => String(height).padStart(10, "0");
+
+export const blockId = (hash: string): string => digestOf(hash, 32);
+export const keyId = (recipients: readonly string[]): string =>
+  recipients.length > 0 ? digestOf(recipients.toSorted().join(), 16) : "plain";
+
+export const rangesFolder = (root: string): string => `${root}blocks/`;
+export const rangeKey = (root: string, range: BlockRange): string => rangesFolder(root) + rangeName(range);
+export const rangeName = ({ first, last, parent, hash, key, level, sizeBytes }: BlockRange): string =>
+  [`${pad(first)}-${pad(last)}`, parent, hash, key, level, sizeBytes, "blocks"].join(".");
+
+export function parseRangeName(name: string): BlockRange | undefined {
+  const [, first, last, parent, hash, key, level, size] = RANGE_NAME.exec(name) ?? [];
+  if (!parent || !hash || !key || Number(first) > Number(last)) return undefined;
+  return { first: Number(first), last: Number(last), parent, hash, key, level: Number(level), sizeBytes: Number(size) };
+}
