@@ -82,7 +82,8 @@ async function resumeWithdrawals(production: Site): Promise<void> {
   await expect(sendWithdrawal(production)).rejects.toThrow("withdrawals are paused");
   const operator = await openSender(await nodeIn(production, "ethereum-0"), AbortSignal.timeout(TIMEOUT_MS));
   const amount = BigInt(shortfall) * BTC;
-  await operator.send([{ to: TEST_TOKEN, data: encodeCall("transfer(address,uint256)", TEST_BRIDGE, amount) }]);
+  const calls = [encodeCall("faucet()"), encodeCall("transfer(address,uint256)", TEST_BRIDGE, amount)];
+  await operator.send(calls.map((data) => ({ to: TEST_TOKEN, data })));
   books.covered += amount;
   await poll(
     () => production.sh(resume),
