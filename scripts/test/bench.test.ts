@@ -62,19 +62,32 @@ describe("recording results", () => {
 
 describe("the README's figures", () => {
   const readme = readFileSync(join(root, "README.md"), "utf8");
-  const withMojave = (page: string) =>
-    withFigures(readme, (name) =>
-      name === "mojave" ? page : readFileSync(join(root, `bench/results/${name}.md`), "utf8"),
-    );
+  /** The README after a change of one recorded page. */
+  const withChanged = (changed: string, from: RegExp, to: string) =>
+    withFigures(readme, (name) => {
+      const page = readFileSync(join(root, `bench/results/${name}.md`), "utf8");
+      return name === changed ? page.replace(from, to) : page;
+    });
+
+  it("are those of the recorded results", () => {
+    expect(withFigures(readme)).toBe(readme);
+  });
 
   it("follow the medians of a new result", () => {
-    const page =
-      "| | flat out, transfers/s |\n|---|---|\n| two in sync | 3,000 (2,900–3,500) |\n| anvil | 2,000 (10–9,000) |\n";
-    expect(withMojave(page)).toContain("| transfers, in a burst | 3,000/s | 2,000/s |");
+    const changed = withChanged("kvstore-disk", /(?<=HSET \| kvstore sync \| )[^|]+/, "3,004 (2,900–3,500) ");
+    expect(changed).toContain("| [kvstore: HSET](bench/results/kvstore-disk.md) | 3,000/s |");
   });
 
   it("are refused if a result lacks a row", () => {
-    expect(() => withMojave("# mojave\n")).toThrow('"# mojave" has no row /^two in sync/');
+    expect(() => withChanged("kvstore-disk", /HSET/g, "SADD")).toThrow("has no row /^HSET");
+  });
+
+  it.each([
+    ["commit", /(?<=UTC, commit )\w+/, "0123abc"],
+    ["machine", /(?<=Machine: )\d+/, "999"],
+    ["version of Node.js", /(?<=Node v)\d+/, "99"],
+  ])("are refused if one result is from another %s", (_what, from, to) => {
+    expect(() => withChanged("kvstore-large", from, to)).toThrow("would mix commits or machines");
   });
 });
 
