@@ -1,4 +1,5 @@
 /** Connects to other members over HTTP: sends a membership request, or upgrades a connection to Raft's protocol. */
+import { setMaxListeners } from "node:events";
 import { Agent, type ClientRequest, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
@@ -17,6 +18,8 @@ const REQUEST_TIMEOUT_MS = 1500;
 const DIAL_TIMEOUT_MS = 2000;
 
 function open(address: string, tls: TlsFiles | undefined, options: RequestOptions): ClientRequest {
+  // A pod asks all addresses that it knows at once, with one signal.
+  if (options.signal) setMaxListeners(0, options.signal);
   const { hostname, port } = new URL(`http://${address}`);
   const requestOptions = { host: hostname.replace(/^\[|\]$/g, ""), port, ...options };
   if (!tls) return httpRequest({ ...requestOptions, agent: new Agent({ keepAlive: false }) });
