@@ -18,12 +18,13 @@ export { isDestinationUrl, parseDestination } from "./destination/url.ts";
 export { generateKeyFile, parseIdentities, parseRecipients } from "./encryption.ts";
 export { type FolderBackups, folderBackupSystem } from "./folder-system.ts";
 export { fingerprintOf, type Location } from "./location.ts";
+export { parseTime } from "./parse-time.ts";
 export { countBytes } from "./progress.ts";
 export { type ArchiveOptions, type FetchResult, fetchBackup } from "./recovery/fetch.ts";
 export { type RestoreBackupOptions, type RestoreResult, restoreBackup } from "./recovery/restore.ts";
 export { unpackBackup } from "./recovery/stream.ts";
 export { type VerifyCheck, type VerifyOptions, type VerifyResult, verifyBackups } from "./recovery/verify.ts";
-export { checkEncryption, checkSchedule, parseInterval, parseRetention, parseTime } from "./settings.ts";
+export { checkEncryption, checkSchedule, parseInterval, parseRetention } from "./settings.ts";
 export type {
   ArchivedBlocks,
   BackupSource,

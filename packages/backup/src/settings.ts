@@ -1,40 +1,21 @@
 /** Checks of what operators type. All throw `bad-setting`, unless they say otherwise. */
 import { messageOf } from "@coracle/base";
-import { parseDurationMs } from "@coracle/base/duration";
+import { parseHumanDurationMs } from "@coracle/base/duration";
 import { Cron } from "croner";
 import type { Destination } from "./destination/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupSystem } from "./source.ts";
-import { DAY_MS, formatTime } from "./units.ts";
 
-const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d)?$/;
 const SAMPLED_RUNS = 200;
 const MIN_INTERVAL_MS = 100;
 /** With more, a living agent could be silent for so long that another takes it for dead. */
 const MAX_INTERVAL_MS = 10_000;
 
-/** Parses RFC 3339 into milliseconds since 1970. */
-export function parseTime(text: string): number {
-  const [, date, time, fraction = "", zone] = RFC_3339.exec(text.trim().toUpperCase()) ?? [];
-  const local = `${date}T${time}`;
-  const timeMs = Date.parse(`${local}${fraction}${zone ?? "Z"}`);
-  // Date.parse takes February 30 for a day in March.
-  if (!date || Number.isNaN(timeMs) || !formatTime(Date.parse(`${local}Z`)).startsWith(local))
-    throw new BackupError("bad-setting", `"${text}" is not a time in RFC 3339, such as 2027-01-15T11:59:30Z.`);
-  if (!zone)
-    throw new BackupError(
-      "bad-setting",
-      `The time "${text}" has no time zone. Add Z for UTC, or an offset such as +01:00.`,
-    );
-  return timeMs;
-}
-
-/** Parses a recovery window, such as `7d` or `36h`, into milliseconds. */
+/** Parses a recovery window, such as `7d`, `36h` or `2 weeks`, into milliseconds. */
 export function parseRetention(text: string): number {
-  const [, days = "0", rest] = /^(?:(\d{1,5})d)?(.*)$/.exec(text.trim()) ?? [];
-  const windowMs = Number(days) * DAY_MS + (parseDurationMs(rest || "0") ?? Number.NaN);
+  const windowMs = parseHumanDurationMs(text.trim()) ?? Number.NaN;
   // Whoever means six months by "6m" would lose them.
-  if (/^\d+m$/.test(text.trim()))
+  if (/^\d+ *m$/.test(text.trim()))
     throw new BackupError(
       "bad-setting",
       `The retention "${text}" could mean months or minutes. Write it in days or hours, such as 180d or 0.5h.`,
@@ -45,7 +26,7 @@ export function parseRetention(text: string): number {
 
 /** Parses how often the log is archived, such as `5s`, into milliseconds. */
 export function parseInterval(text: string): number {
-  const intervalMs = parseDurationMs(text.trim()) ?? Number.NaN;
+  const intervalMs = parseHumanDurationMs(text.trim()) ?? Number.NaN;
   if (intervalMs >= MIN_INTERVAL_MS && intervalMs <= MAX_INTERVAL_MS) return Math.round(intervalMs);
   throw new BackupError("bad-setting", `The backup interval "${text}" is not a duration from 100ms to 10s.`);
 }

@@ -1,14 +1,16 @@
 /** Builds the command line from the table of commands. */
-import { packageVersion } from "@coracle/base/cli";
+import { columns, withCommonSpellings } from "@coracle/base/cli";
 import { Command } from "commander";
 import { removeAbandonedScratch } from "./backups/scratch.ts";
 import { commands } from "./commands/commands.ts";
+import { SYSTEMS, TASKS } from "./commands/help-sections.ts";
 import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { usageError } from "./errors.ts";
 import { withTargetFlags } from "./hints.ts";
 import { coracleHome } from "./home.ts";
 import { namespaceOption, releaseOption, shellNamespace, shellRelease } from "./options.ts";
 import { createOutput } from "./output.ts";
+import { VERSION } from "./version.ts";
 
 const groups: Readonly<Record<string, string>> = {
   cluster: "the embedded cluster",
@@ -16,15 +18,33 @@ const groups: Readonly<Record<string, string>> = {
   node: "the virtual nodes",
 };
 
+const HELP_END = `
+Systems:
+${columns(Object.entries(SYSTEMS), { indent: "  " })}
+
+Durations take a unit, such as --timeout 5m. A bare number means seconds.
+
+Start here:
+  coracle up kvstore`;
+
 export function createProgram(): Command {
   const program = new Command("coracle")
     .description("Highly available systems on a Kubernetes small enough to carry.")
-    .version(packageVersion("../package.json", import.meta.url), "-V, --version", "print the version")
+    .version(VERSION, "-V, --version", "print the version")
     .showHelpAfterError("(coracle --help lists the commands)")
-    .addHelpText("after", "\nStart here:\n  coracle up kvstore");
-  for (const definition of commands) addCommand(parentOf(program, definition), definition);
-  return program;
+    .addHelpText("after", HELP_END);
+  const rank = ({ usage }: CommandDefinition): number => taskOrder.indexOf(firstWord(usage));
+  for (const definition of commands.toSorted((a, b) => rank(a) - rank(b))) {
+    program.commandsGroup(`${taskOf(definition)}:`);
+    addCommand(parentOf(program, definition), definition);
+  }
+  return withCommonSpellings(program.helpCommand(true));
 }
+
+const taskOrder = Object.values(TASKS).flat();
+const firstWord = (usage: string): string => usage.split(" ")[0] ?? "";
+const taskOf = ({ usage }: CommandDefinition): string =>
+  Object.entries(TASKS).find(([, names]) => names.includes(firstWord(usage)))?.[0] ?? "Other";
 
 /** The parent of a command: `cluster start` belongs to the group `cluster`, which is created on first use. */
 function parentOf(program: Command, { usage }: CommandDefinition): Command {

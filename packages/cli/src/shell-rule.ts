@@ -36,7 +36,9 @@ export const ruleApplies = (
   env: Readonly<Record<string, string | undefined>>,
 ): boolean =>
   words.length > 0 &&
-  !words.some((word) => helpArguments.has(word) || unless.includes(word.replace(/=.*/s, ""))) &&
+  !words.some((word) => helpArguments.has(word) || [...unless, ...commonFlags].includes(word.replace(/=.*/s, ""))) &&
   !("variables" in rule && Object.keys(rule.variables).some((name) => env[name] !== undefined));
 
+/** These choose the server or the folder in every program. */
+const commonFlags = ["--endpoint", "--data-dir"];
 const helpArguments = new Set(["--help", "-h", "--version", "-V", "help"]);

@@ -75,6 +75,8 @@ describe("a system's command after coracle env", () => {
     ["--host mine put a b", {}, false],
     ["server", {}, false],
     ["--help", {}, false],
+    ["status --endpoint=a:1", {}, false],
+    ["status --data-dir a", {}, false],
     ["", {}, false],
   ])("with the arguments '%s' and the environment %o, looks up its Service: %s", (line, env, expected) =>
     expect(ruleApplies(rule, line.split(" ").filter(Boolean), env)).toBe(expected),

@@ -129,3 +129,14 @@ test("a custom setting has its own parser, and the help shows its placeholder", 
 test.each(["2", "constructor"])("%j is refused as the value of a boolean setting", (text) => {
   expect(() => setting.boolean({ help: "more" }).parse(text)).toThrow("expected true or false");
 });
+
+test("a count of milliseconds or seconds takes a unit, and other numbers don't", () => {
+  const counted = setting.integer({ help: "a count", default: 1, min: 1, max: 3600 });
+  const counts = { electionMs: counted, ttlSeconds: counted, size: counted };
+  const read = (...argv: string[]) => loadConfig(counts, { argv, env: { TTL_SECONDS: "2m" } });
+  expect(read("--election-ms", "1.5s")).toMatchObject({ electionMs: 1500, ttlSeconds: 120 });
+  expect(read("--election-ms", "30", "--ttl-seconds", "30")).toMatchObject({ electionMs: 30, ttlSeconds: 30 });
+  expect(() => read("--ttl-seconds", "2h")).toThrow("from 1 to 3600");
+  expect(() => read("--ttl-seconds", "1500ms")).toThrow("a whole number");
+  expect(() => read("--size", "2m")).toThrow("a whole number");
+});

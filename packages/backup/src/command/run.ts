@@ -4,7 +4,7 @@ import { createStopper } from "../agent/steps.ts";
 import { storeOf } from "../destination/locate.ts";
 import { BackupError } from "../errors.ts";
 import { locationOf } from "../location.ts";
-import { parseTime } from "../settings.ts";
+import { parseTime } from "../parse-time.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
 import { serveAgent } from "./serve.ts";
@@ -55,7 +55,7 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
   try {
     const target = {
       shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
-      toTimeMs: flags.toTime === undefined ? undefined : parseTime(flags.toTime),
+      toTimeMs: flags.toTime === undefined ? undefined : parseTime(flags.toTime, { nowMs: Date.now() }),
       identities: await readIdentities(flags.backupKey, io),
     };
     using destination = await destinationOf(system.name, io.env, flags.from);

@@ -6,8 +6,8 @@ import type { Destination } from "../destination/types.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
 import { locationOf } from "../location.ts";
+import { parseTime } from "../parse-time.ts";
 import { keepLoadingIfAwaited, loadIfAwaited } from "../recovery/first-load.ts";
-import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf } from "./inputs.ts";
 

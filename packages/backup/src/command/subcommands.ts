@@ -3,12 +3,12 @@ import { pipeline } from "node:stream/promises";
 import { backupNow, recordRestore } from "../agent/now.ts";
 import { listBackups } from "../catalogue/list.ts";
 import { BackupError } from "../errors.ts";
+import { parseTime } from "../parse-time.ts";
 import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
 import { restoreBackup } from "../recovery/restore.ts";
 import { packBackup } from "../recovery/stream.ts";
 import { verifyBackups } from "../recovery/verify.ts";
 import { openScratch } from "../scratch.ts";
-import { parseTime } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, recipientsOf } from "./inputs.ts";
 
@@ -47,7 +47,7 @@ const common = {
 const reading = { ...common, "--store <id>": "a store other than the running one and its ancestors" };
 const recovering = {
   ...reading,
-  "--to-time <time>": "the moment, in RFC 3339 with a zone (default: the newest)",
+  "--to-time <time>": 'the moment: a time with a zone, Unix seconds, or "10 minutes ago" (default: the newest)',
   "--shard <number>": "only this shard",
   "--backup-key <file>": "the private key, or - to read it from the standard input",
 };

@@ -62,7 +62,7 @@ export async function restoreRequestOf(home: Home, system: System, flags: Restor
   const selection = defined({
     store,
     shard: shardOf(system, flags.shard),
-    toTimeMs: toTime === undefined ? undefined : parseTime(toTime),
+    toTimeMs: toTime === undefined ? undefined : parseTime(toTime, { nowMs: Date.now() }),
     identities: await readIdentities(backupKey),
   });
   return {

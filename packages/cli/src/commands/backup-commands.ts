@@ -103,7 +103,10 @@ export const backupCommands: readonly CommandDefinition[] = [
         flags: "--from <name>",
         description: "a backup's name or path, a destination's path or URL, or agent (default latest: the newest)",
       },
-      { flags: "--to-time <time>", description: "go back to this moment of the destination (RFC 3339, with a zone)" },
+      {
+        flags: "--to-time <time>",
+        description: 'go back to this moment of the destination: a time with a zone, Unix seconds, or "10 minutes ago"',
+      },
       store,
       backupKey,
       { flags: "--shard <number>", description: "restore only this shard of kvstore" },

@@ -1,5 +1,7 @@
 /** The table of all `coracle` commands. Each one's implementation is only imported when it runs. */
+import { VERSION } from "../version.ts";
 import { backupCommands, upCommand } from "./backup-commands.ts";
+import { bridgeCommands } from "./bridge-commands.ts";
 import { chartOptions, context, keepOptions, namespace, release, serviceOptions, variant } from "./common-options.ts";
 import type { CommandDefinition } from "./types.ts";
 
@@ -233,30 +235,7 @@ export const commands: readonly CommandDefinition[] = [
     json: true,
     run: async (...call) => (await import("./replace-disk.ts")).replaceDisk(...call),
   },
-  {
-    usage: "transfer <system> <id>",
-    summary: "show how far a deposit or withdrawal of a bridge is, by its number or its transaction's hash",
-    options: [context, namespace, release],
-    examples: ["coracle transfer mezo 1", "coracle transfer mojave 0 --json"],
-    json: true,
-    run: async (...call) => (await import("./bridge.ts")).transfer(...call),
-  },
-  {
-    usage: "audit <system>",
-    summary: "compare both chains of a bridge (exit code 1 if they differ, 3 if one can't be read)",
-    options: [context, namespace, release],
-    examples: ["coracle audit mezo", "coracle audit mojave --context staging --json"],
-    json: true,
-    run: async (...call) => (await import("./bridge.ts")).audit(...call),
-  },
-  {
-    usage: "cover <system>",
-    summary: "audit a bridge, and print the payment that covers its shortfall (exit code 1 until it is covered)",
-    options: [context, namespace, release, { flags: "--force", description: "also for a loss that looks like theft" }],
-    examples: ["coracle cover mojave", "coracle cover mezo --context staging --force"],
-    json: true,
-    run: async (...call) => (await import("./bridge.ts")).cover(...call),
-  },
+  ...bridgeCommands,
   ...backupCommands,
   {
     usage: "cluster start",
@@ -386,5 +365,22 @@ export const commands: readonly CommandDefinition[] = [
     examples: ['eval "$(coracle env)"', 'eval "$(coracle env --as minikube)"'],
     json: true,
     run: async (call) => (await import("./shell.ts")).env(call),
+  },
+  {
+    usage: "completion <shell>",
+    summary: "print the script with which bash, zsh or fish completes commands, flags, systems and faults",
+    examples: [
+      'eval "$(coracle completion bash)"',
+      'eval "$(coracle completion zsh)"',
+      "coracle completion fish | source",
+    ],
+    run: async (_, args) => (await import("./completion.ts")).completion(commands, args),
+  },
+  {
+    usage: "version",
+    summary: "print the version",
+    examples: ["coracle version"],
+    json: true,
+    run: async ({ output }) => output.result({ version: VERSION }, () => VERSION),
   },
 ];

@@ -6,11 +6,23 @@ import { ChainFiles } from "../chain/files.ts";
 import type { Genesis } from "../chain/genesis.ts";
 import { misreadingOf, parseGenesis } from "../chain/genesis-file.ts";
 import { genesisHashOf } from "../chain/genesis-state.ts";
+import { CONFIG_KEYS } from "../forks/schedule.ts";
 import type { Hash } from "../types.ts";
 import { UsageError } from "./errors.ts";
 import type { Output } from "./output.ts";
 
 export async function readGenesis(file: string, dir: string, output: Output): Promise<Genesis> {
+  const genesis = await chooseReading(file, dir, output);
+  // Only a warning, since a running chain may have begun with such a key.
+  for (const key of Object.keys(genesis.config ?? {})) {
+    const meant = key.endsWith("Block") ? key.replace(/Block$/, "Time") : key.replace(/Time$/, "Block");
+    if (!CONFIG_KEYS.includes(key) && CONFIG_KEYS.includes(meant))
+      output.note("warning", `Warning: config.${key} in ${file} has no effect. That fork is scheduled by ${meant}.`);
+  }
+  return genesis;
+}
+
+async function chooseReading(file: string, dir: string, output: Output): Promise<Genesis> {
   const orRefuse = <T>(read: () => T): T => {
     try {
       return read();

@@ -1,5 +1,6 @@
 /** Parses the command line of `evm node`, and writes its help text. */
 import { parseArgs } from "node:util";
+import { durationAsCount } from "@coracle/base/duration";
 import { UsageError } from "./errors.ts";
 
 interface Option {
@@ -60,7 +61,9 @@ export function readOptions(argv: readonly string[]): Values {
     number(name, { min, max }) {
       const given = text(name);
       if (given === undefined) return undefined;
-      const value = /^\d{1,15}$/.test(given) ? Number(given) : Number.NaN;
+      const option: Option = nodeOptions[name];
+      const digits = option.value === "SECONDS" ? durationAsCount(given, "s") : given;
+      const value = /^\d{1,15}$/.test(digits) ? Number(digits) : Number.NaN;
       if (value >= min && value <= max) return value;
       throw new UsageError(`--${name} must be a whole number from ${min} to ${max}, not "${given}".`);
     },

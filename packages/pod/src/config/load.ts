@@ -1,6 +1,7 @@
 /** Loads a program's configuration from flags, environment variables and a file. */
 import { lookup } from "@coracle/base";
 import { nearest } from "@coracle/base/cli";
+import { durationAsCount } from "@coracle/base/duration";
 import { parseJson, readTextSync } from "@coracle/base/text";
 import { messageOf, PodError } from "../errors.ts";
 import { envName, flagName } from "./names.ts";
@@ -43,11 +44,18 @@ function resolveSetting(key: string, setting: Setting<unknown>, layers: readonly
   }
   try {
     // Trim blanks that an editor or a ConfigMap left by accident, except in a secret, where they may be meant.
-    return setting.parse(setting.secret ? found.text : found.text.trim());
+    return setting.parse(setting.secret ? found.text : withoutUnit(key, setting, found.text.trim()));
   } catch (error) {
     problems.push(`${found.from}: ${messageOf(error)}`);
     return undefined;
   }
+}
+
+/** A whole number whose name or placeholder says that it counts milliseconds or seconds also takes a duration. */
+function withoutUnit(key: string, { type, placeholder }: Setting<unknown>, text: string): string {
+  if (type !== "integer") return text;
+  if (key.endsWith("Ms") || placeholder === "<ms>") return durationAsCount(text, "ms");
+  return key.endsWith("Seconds") || placeholder === "<seconds>" ? durationAsCount(text, "s") : text;
 }
 
 function flagLayer(spec: ConfigSpec, argv: readonly string[], problems: string[]): Layer {

@@ -1,5 +1,6 @@
 /** Builders for typed settings (`setting.*`), each with its parser. */
 import { MAX_TIMER_MS } from "@coracle/base/async";
+import { parseHumanDurationMs } from "@coracle/base/duration";
 import { PodError } from "../errors.ts";
 import type { Setting } from "./types.ts";
 
@@ -67,14 +68,10 @@ function boolean(text: string): boolean {
   return /^(false|no|off|0)$/i.test(text) ? false : throwExpected("true or false", text);
 }
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-
-/** Parses "250ms", "10s", "5m" or "1h". A bare number is refused, because its unit would be a guess. */
+/** Parses "250ms", "10s", "1h30m" or "7 days". A bare number is refused, because its unit would be a guess. */
 function durationMs(text: string, { isTimer = false }: DurationOptions): number {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text.trim()) ?? [];
-  const factor = unitsMs[unit ?? ""];
-  if (factor === undefined) return throwExpected("a duration such as 250ms, 10s or 5m", text);
-  const value = Number(digits) * factor;
+  const value = parseHumanDurationMs(text.trim());
+  if (value === undefined) return throwExpected("a duration such as 250ms, 10s or 5m", text);
   return isTimer && value > MAX_TIMER_MS ? throwExpected("a duration of at most 596h", text) : value;
 }
 

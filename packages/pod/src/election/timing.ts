@@ -1,5 +1,7 @@
 /** The lease duration, renew deadline and retry period of a leader election. */
+
 import { defined } from "@coracle/base";
+import { durationAsCount } from "@coracle/base/duration";
 import { ElectionError } from "../errors.ts";
 import type { ElectionTiming } from "./types.ts";
 
@@ -12,7 +14,7 @@ export const electionTiming = (leaseDurationMs = 15_000): ElectionTiming => ({
 
 /** Reads `LEASE_TTL_SECONDS`. Throws ElectionError `config` unless it is a whole number from 1 to 3600. */
 export function electionTimingFromEnv(env: Readonly<Record<string, string | undefined>> = process.env): ElectionTiming {
-  const seconds = Number(env.LEASE_TTL_SECONDS || 15);
+  const seconds = Number(durationAsCount(env.LEASE_TTL_SECONDS || "15", "s"));
   if (Number.isInteger(seconds) && seconds >= 1 && seconds <= 3600) return electionTiming(seconds * 1000);
   throw new ElectionError("config", `LEASE_TTL_SECONDS must be from 1 to 3600, not "${env.LEASE_TTL_SECONDS}"`);
 }

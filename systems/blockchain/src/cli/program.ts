@@ -1,6 +1,7 @@
 /** The `blockchain` command except for starting a node. It sends requests to the node on this machine. */
 
 import { join } from "node:path";
+import { withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
 import { VERSION } from "../node/version.ts";
 import { jsonText } from "../rpc/json.ts";
@@ -36,7 +37,7 @@ interface Options {
 export async function runProgram(argv: readonly string[]): Promise<number> {
   const input = standardInput({ input: process.stdin, output: process.stderr });
   try {
-    await program(input).parseAsync(argv, { from: "user" });
+    await withCommonSpellings(program(input)).parseAsync(argv, { from: "user" });
     return Number(process.exitCode ?? 0);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : USAGE_ERROR;

@@ -1,4 +1,5 @@
 /** Defines the client subcommands of the `kvstore` CLI, with the library commander. */
+import { withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
@@ -30,7 +31,7 @@ Exit codes: 0 done, 1 not found or refused, 2 wrong usage or settings, 3 no serv
 
 /** Resolves with the exit code. Rejects with the command's error. */
 export async function runProgram(argv: readonly string[]): Promise<number> {
-  const command = program();
+  const command = withCommonSpellings(program());
   try {
     await command.parseAsync(argv, { from: "user" });
     return Number(process.exitCode ?? 0);

@@ -1,4 +1,5 @@
 /** Defines the command line with commander. */
+import { withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError } from "commander";
 import { defaultHome, homeAt } from "../home.ts";
 import { versionOf } from "../version.ts";
@@ -87,7 +88,7 @@ function program(commands: readonly AddCommands[], terminal: Terminal): Command 
     .exitOverride();
   const home = () => homeAt(command.opts<{ readonly home: string }>().home);
   for (const add of commands) add(command, { ...terminal, home });
-  return withHome(command);
+  return withCommonSpellings(withHome(command));
 }
 
 /** Allows `--home` after the command too, as scripts for mezod use it. */

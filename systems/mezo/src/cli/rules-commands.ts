@@ -45,16 +45,16 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
   change("schedule <rules...>", "switch rules on at a height, if all validators have them (owner only)")
     .requiredOption("--height <block>", "the first block with the rules, or +N for N blocks from now")
     .option("--force", "leave validators behind, as long as more than two thirds are ready")
-    .action((names: readonly string[], options: Options) =>
-      send(context, options, names, (report) => {
+    .action((words: readonly string[], options: Options) =>
+      send(context, options, words, (report, names) => {
         const planned = planSchedule(report.rules, names, options.height, BigInt(report.height));
         requireReady(report.validators, planned.mask.toString(2).length, options.force);
         return planned;
       }),
     );
   change("cancel <rules...>", "take rules that have not begun off the schedule (owner only)").action(
-    (names: readonly string[], options: Options) =>
-      send(context, options, names, (report) => planCancel(report.rules, names)),
+    (words: readonly string[], options: Options) =>
+      send(context, options, words, (report, names) => planCancel(report.rules, names)),
   );
 }
 
@@ -76,12 +76,13 @@ const reportOf = (node: EthereumNode) =>
 async function send(
   context: CommandContext,
   options: Options,
-  names: readonly string[],
-  plan: (report: RulesReport) => RuleChange,
+  words: readonly string[],
+  plan: (report: RulesReport, names: readonly string[]) => RuleChange,
 ): Promise<void> {
+  const names = words.flatMap((word) => word.split(","));
   const account = options.generateOnly ? undefined : await unlockAccount(context, options.from);
   const result = await withNode(options, async (node) => {
-    const { mask, height } = plan(await reportOf(node));
+    const { mask, height } = plan(await reportOf(node), names);
     if (!account)
       return JSON.stringify({ to: toHex(upgrade.address), data: inputOf(upgrade, "scheduleRules", [mask, height]) });
     const client = new ContractClient(node);

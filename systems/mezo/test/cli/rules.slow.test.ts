@@ -41,6 +41,8 @@ it("mezod rules schedules a hardfork once the validators are ready, and earlier 
   await expect(schedule("--force")).rejects.toThrow(/"v2".*older version\n.*"v3".*no recent block\n.*would halt/);
   propose(2);
   await expect(schedule()).rejects.toThrow("With --force");
+  const callFor = (...names) => rules("schedule", ...names, "--height", "12", "--force", "--generate-only");
+  expect(await callFor("prague,osaka")).toBe(await callFor("prague", "osaka"));
   expect(await schedule("--force")).toContain("Scheduled for block 12: prague");
   await rules("cancel", "prague");
   propose(3);
@@ -48,6 +50,7 @@ it("mezod rules schedules a hardfork once the validators are ready, and earlier 
   await schedule();
   while (chain.node.chain.head.number < 12n) propose(0);
   expect(await rules("show")).toMatch(/prague +active +12/);
+  expect(await runMezod(["rules", "show", "--endpoint", chain.url, "--data-dir", home])).toMatch(/prague +active/);
   // Prague has a precompile here, which adds two points.
   const add = { to: `0x${"0b".padStart(40, "0")}`, data: toHex(new Uint8Array(256)) };
   const sums = await Promise.all([11n, 12n].map((height) => chain.ask("eth_call", add, toQuantity(height))));

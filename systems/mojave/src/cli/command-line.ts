@@ -1,5 +1,5 @@
 /** What the command lines of mojave's programs have in common. */
-import { packageVersion } from "@coracle/base/cli";
+import { packageVersion, withCommonSpellings } from "@coracle/base/cli";
 import { type Command, CommanderError } from "commander";
 import { startServer, stopDaemon } from "./background.ts";
 
@@ -7,7 +7,7 @@ import { startServer, stopDaemon } from "./background.ts";
 export async function runCommandLine(program: Command, argv: readonly string[]): Promise<number> {
   program.version(packageVersion("../../package.json", import.meta.url));
   try {
-    await program.parseAsync(argv, { from: "user" });
+    await withCommonSpellings(program).parseAsync(argv, { from: "user" });
     return Number(process.exitCode ?? 0);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;

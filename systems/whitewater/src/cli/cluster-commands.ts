@@ -102,6 +102,7 @@ export function addClusterCommands(program: Command, globals: () => GlobalOption
 
   program
     .command("move-leader [to]")
+    .alias("switchover")
     .description("hand leadership to this member, or to the one that has caught up most, without losing a write")
     .option("--to <member>", "the next leader")
     .addHelpText("after", "\nExample:\n  whitewater move-leader whitewater-1")

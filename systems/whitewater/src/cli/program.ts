@@ -1,5 +1,5 @@
 /** The client commands, defined with commander. */
-import { packageVersion } from "@coracle/base/cli";
+import { packageVersion, withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
 import { addressOf } from "../membership/pod-locations.ts";
 import { readCa } from "./client.ts";
@@ -90,7 +90,7 @@ function program(): Command {
     .allowUnknownOption()
     .action(() => command.error("Put all options after the command: whitewater backups --help"));
   addDiscoverCommand(command, () => globals().json);
-  return withJson(command);
+  return withCommonSpellings(withJson(command));
 }
 
 /** Allows `--json` after the command, too. */

@@ -157,6 +157,7 @@ export const SETTINGS = {
     default: "simple",
   }),
   authTokenTtl: setting.integer({
+    placeholder: "<seconds>",
     help: "seconds after its last use for which a simple token is valid",
     default: 300,
     min: 1,

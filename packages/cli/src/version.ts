@@ -1,0 +1,3 @@
+import { packageVersion } from "@coracle/base/cli";
+
+export const VERSION = packageVersion("../package.json", import.meta.url);
