@@ -190,6 +190,8 @@ export class Evictor {
 
   /** The evictions with which the next batch starts. Call this only while no batch is in flight. */
   nextEvictions(): PriorityWrite | undefined {
+    // Entries that a new primary has yet to apply may have made a key persistent, freed space or raised the limit.
+    if (this.#options.backend.log.isReplaying()) return undefined;
     const excessBytes = this.usedBytes - this.#maxBytes;
     if (this.isCounting) this.#ceilingBytes = Number.POSITIVE_INFINITY;
     else if (excessBytes <= 0) this.#noteWithinLimit();
