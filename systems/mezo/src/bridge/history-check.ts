@@ -125,9 +125,11 @@ export class HistoryCheck {
    */
   async #probe(identity: EthereumIdentity, contract: string): Promise<void> {
     const { offset, nextWithdrawal: next } = this.#options.chain();
-    const lowest = max(offset + 1n, this.#probed ? min(next, this.#probed.next) - PROBED_NUMBERS : 0n);
+    // Deposits and withdrawals are watched apart, so another probe may end during this one.
+    const last = this.#probed;
+    const lowest = max(offset + 1n, last ? min(next, last.next) - PROBED_NUMBERS : 0n);
     for (let end = next + PROBED_NUMBERS, hasMetPayout = false; end > lowest && !hasMetPayout; end -= PAGE_NUMBERS)
-      hasMetPayout = (await this.#readPayouts(identity, max(lowest, end - PAGE_NUMBERS), end)) && !this.#probed;
+      hasMetPayout = (await this.#readPayouts(identity, max(lowest, end - PAGE_NUMBERS), end)) && !last;
     this.#probed = { contract, next, at: this.#now() };
   }
 

@@ -69,6 +69,12 @@ it("an old disk signs nothing, however many withdrawals it has taken while its s
   await expect(beforeSigning()).rejects.toThrow("has paid withdrawal 2");
 });
 
+it("two first probes at once both end at the newest payouts, and leave the distant past alone", async () => {
+  const { paid, beforeSigning } = withWithdrawals(2000n);
+  paid.set(2n, 4n).set(2000n, 1n);
+  await expect(Promise.all([beforeSigning(), beforeSigning()])).resolves.toEqual([undefined, undefined]);
+});
+
 it("a reused number stops nothing once the operator has settled its withdrawal in app.toml", async () => {
   const { paid, beforeSigning } = withWithdrawals(3n, { settled: new Set([`2:${toHex(recipient)}:1`]) });
   paid.set(2n, 4n);
