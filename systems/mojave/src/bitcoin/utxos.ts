@@ -42,8 +42,7 @@ export async function scanUnspent(
     success: boolean;
     unspents: Scanned[];
   };
-  if (!scan.success)
-    throw new BitcoinError("error", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
+  if (!scan.success) throw new BitcoinError("busy", "Somebody has aborted the Bitcoin node's scan of unspent outputs.");
   return scan.unspents.map(({ txid, vout: index, height, amount, scriptPubKey, coinbase = false }) => ({
     ...{ txid, index, height, isCoinbase: coinbase },
     satoshis: satoshisOf(amount),

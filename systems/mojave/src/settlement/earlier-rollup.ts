@@ -33,8 +33,8 @@ export interface EarlierRollupSources {
 
 type Output = Pick<Coin, "txid" | "index" | "height" | "value">;
 
-/** Bitcoin Core's RPC_INVALID_PARAMETER, which is also its answer while another scan runs. */
-const SCAN_IN_PROGRESS = -8;
+/** Bitcoin Core's answers while another scan runs, and if it is shut down during this one. */
+const TRANSIENT_RPC_CODES = [-8, -9];
 const UNSEEN = "an earlier rollup with this key or vault may go unseen";
 
 /** Rejects with BitcoinError if a later attempt may succeed. */
@@ -62,12 +62,14 @@ async function scan({ unspentAt, wallet, vaults, logger }: EarlierRollupSources)
   try {
     return (await unspentAt?.([wallet, ...vaults])) ?? [];
   } catch (error) {
-    if (!(error instanceof BitcoinError) || error.code === "unreachable" || error.rpcCode === SCAN_IN_PROGRESS)
-      throw error;
+    if (!(error instanceof BitcoinError) || isTransient(error)) throw error;
     logger.warn(`${UNSEEN}, because the Bitcoin node refuses scantxoutset`, { reason: error.message });
     return [];
   }
 }
+
+const isTransient = ({ code, rpcCode = 0 }: BitcoinError): boolean =>
+  code === "unreachable" || TRANSIENT_RPC_CODES.includes(rpcCode);
 
 async function commitmentOf(
   { bitcoin, logger }: EarlierRollupSources,

@@ -174,6 +174,11 @@ describe("empty disks without a Lease", () => {
     expect(await settle(empty, bitcoin, { ...searching(bitcoin), vaults: [VAULT] })).toBeUndefined();
   });
 
+  it("search again if the node was stopped during the search", async () => {
+    await using empty = await openRollup();
+    await expect(settle(empty, funded(), refusing(-9))).rejects.toThrow("No scan.");
+  });
+
   it("wait for a Bitcoin node that syncs or is silent, if it may have their rollup", () => {
     let now = 0;
     const gate = new BitcoinGate(memoryRecords(), true, { mayBeEmptied: () => true, now: () => now });
