@@ -11,7 +11,7 @@ import type { UnsweptCoin } from "../bridge/unswept.ts";
 import type { WatchedAddress } from "../bridge/watch-list.ts";
 import { vaultsIn } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
-import type { BitcoinGate } from "../leader/gate.ts";
+import { type BitcoinGate, REPLAYING } from "../leader/gate.ts";
 import { bitcoinChainName, recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import {
@@ -30,6 +30,8 @@ export interface DepositSources {
   readonly record: (changes: readonly RecordChange[]) => Promise<void>;
   readonly bitcoin: BitcoinAddress | undefined;
   readonly gate?: Pick<BitcoinGate, "refusal">;
+  /** Whether the records lack what earlier leaders have acknowledged, such as a move to another vault. */
+  readonly isReplaying?: () => boolean;
 }
 
 export interface RefundOrder {
@@ -105,8 +107,8 @@ export class DepositService {
   }
 
   #bridge(): KnownBridge & { readonly bitcoin: BitcoinAddress } {
-    const { records, bitcoin, gate } = this.#sources;
-    const refusal = gate?.refusal();
+    const { records, bitcoin, gate, isReplaying } = this.#sources;
+    const refusal = isReplaying?.() ? REPLAYING : gate?.refusal();
     if (refusal) throw new MojaveError("refused", refusal);
     const chain = bitcoinChainName(records);
     if (!bitcoin || !chain || !records.get(recordNames.bridgeAddress))

@@ -20,6 +20,9 @@ const FIRST_ANSWER_MS = 5_000;
 const WAITING =
   "this sequencer makes no block, deposit address, commitment or payout until it has read Bitcoin to its tip";
 
+/** The refusal for users while a new leader's chain and records lack what earlier leaders have acknowledged. */
+export const REPLAYING = "The new leader is still reading the log. Try again in a moment.";
+
 export type Reading = "commitments" | "takeovers";
 
 export interface GateOptions {

@@ -8,7 +8,7 @@ import { bridgeStatus } from "../bridge/status.ts";
 import { findTransfers } from "../bridge/transfers.ts";
 import { custodyRecords } from "../custody/record.ts";
 import { acceptRefund } from "../deposits/requests.ts";
-import { MojaveError } from "../errors.ts";
+import { MojaveError, messageOf } from "../errors.ts";
 import { successorsOf } from "../leader/step-down.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange } from "../records/records.ts";
@@ -97,23 +97,23 @@ export const calls: Readonly<Record<string, Call>> = {
     return { height: Number(height) };
   },
   "rotate-key": async (sources, { input }) => {
-    requireLeader(sources);
+    await requireCurrentLeader(sources);
     const rotation = await rotateKey({ ...sources.sequencer, bitcoin: sources.bitcoin }, input);
     return { ...rotation, ...(await sweepFormerKey(sources.sequencer)) };
   },
   rules: rulesReport,
-  "schedule-rules": (sources, { rules, height, force }) => {
-    requireLeader(sources);
+  "schedule-rules": async (sources, { rules, height, force }) => {
+    await requireCurrentLeader(sources);
     return scheduleRules(sources, rules, height, Boolean(force));
   },
-  "cancel-rules": (sources, { rules }) => {
-    requireLeader(sources);
+  "cancel-rules": async (sources, { rules }) => {
+    await requireCurrentLeader(sources);
     return cancelRules(sources, rules);
   },
   switchover: (sources, { to }) => handOver(sources, to),
-  pay: (sources, { to, coins }) => {
+  pay: async (sources, { to, coins }) => {
     // Only the leader may do this: a standby may be a moment behind and would use a nonce twice.
-    requireLeader(sources);
+    await requireCurrentLeader(sources);
     return pay(sources.sequencer, to, coins);
   },
 };
@@ -141,6 +141,19 @@ function requireLeader({ sequencer: { log } }: OperatorSources): void {
     "not-leader",
     primary === undefined ? "Nobody leads now. Try again in a moment." : `${primary} leads: run this in its pod.`,
   );
+}
+
+/** For calls that decide by the chain or the records. On a new leader, those are old until it has replayed the log. */
+async function requireCurrentLeader(sources: OperatorSources): Promise<void> {
+  requireLeader(sources);
+  const { log } = sources.sequencer;
+  if (!log.isReplaying()) return;
+  // While nothing can be committed, the wait would have no end.
+  const refusal = log.refusal();
+  if (refusal) throw new MojaveError("refused", refusal.message, { cause: refusal });
+  await log.readBarrier().catch((cause: unknown) => {
+    throw new MojaveError("not-leader", messageOf(cause), { cause });
+  });
 }
 
 async function handOver(sources: OperatorSources, successor: string | undefined): Promise<Switchover> {

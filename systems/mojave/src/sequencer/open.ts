@@ -160,7 +160,7 @@ async function openData(guard: DataGuard, options: SequencerOptions): Promise<Se
     openOnceFollowing(gate, log, chain);
     const submission = new Submission({ ...options, node, log, records, gate });
     const deposits = new DepositService({
-      ...{ records, gate, bitcoin: options.bitcoin },
+      ...{ records, gate, bitcoin: options.bitcoin, isReplaying: () => log.isReplaying() },
       record: (changes) => propose(log, { kind: "records", changes }),
     });
     const leaderUrl = () => {

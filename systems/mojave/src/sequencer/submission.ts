@@ -22,7 +22,7 @@ import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { SubmitResult } from "../feed/source.ts";
 import { addAccepted } from "../feed/submit.ts";
-import type { BitcoinGate } from "../leader/gate.ts";
+import { type BitcoinGate, REPLAYING } from "../leader/gate.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { requiredTip, requireTip } from "../settlement/fees.ts";
@@ -38,7 +38,7 @@ export interface SubmissionOptions {
   readonly gate?: Pick<BitcoinGate, "refusal">;
   /** Replaces the cap on a transaction's gas with which the rollup began. 0 means none. */
   readonly maxTransactionGas?: number | undefined;
-  readonly log: Pick<ReplicatedLog, "propose" | "status" | "refusal">;
+  readonly log: Pick<ReplicatedLog, "propose" | "status" | "refusal" | "isReplaying">;
   /** Passes transactions to the leader. Rejects with `not-leader` or `unreachable`. */
   readonly forward: (leader: string, raw: readonly Bytes[]) => Promise<readonly SubmitResult[]>;
 }
@@ -118,6 +118,8 @@ export class Submission {
   async take(raw: readonly Bytes[], senders: Senders = []): Promise<readonly SubmitResult[]> {
     if (this.#options.log.status().role !== "primary")
       throw new MojaveError("not-leader", "This sequencer does not lead.");
+    // By an old chain, a valid transaction could be refused for good.
+    if (this.#options.log.isReplaying()) throw new MojaveError("unreachable", REPLAYING);
     // A restore would drop what is accepted now. Senders are retried as if nobody led.
     const refusal = this.#options.gate?.refusal();
     if (refusal) throw new MojaveError("unreachable", refusal);

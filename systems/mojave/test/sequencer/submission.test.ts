@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import { ChainNode, decodeRlp, encodeRlp, keccak256 } from "@coracle/evm";
+import { addressOfKey, ChainNode, decodeRlp, encodeRlp, keccak256 } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
 import { decodeCommand } from "../../src/sequencer/command.ts";
 import { Submission } from "../../src/sequencer/submission.ts";
@@ -10,7 +10,7 @@ const payments = Array.from({ length: 200 }, (_, nonce) => payment(nonce));
 const accepted = (raw) => ({ hash: keccak256(raw) });
 
 /** A sequencer whose log commits or refuses an entry when the test says so. */
-async function sequencer(role = "primary") {
+async function sequencer(role = "primary", isReplaying = () => false) {
   const chain = await tempChain([], onTestFinished);
   const node = new ChainNode(chain);
   node.mine({ withdrawals: [{ index: 0n, validatorIndex: 0n, address: payer.address, amount: 10n ** 9n }] });
@@ -20,6 +20,7 @@ async function sequencer(role = "primary") {
     records: new Map(),
     log: {
       status: () => ({ role, primary: "leader" }),
+      isReplaying,
       propose: (command) => new Promise((commit, refuse) => entries.push({ command, commit, refuse })),
     },
     forward: async (_, raw) => {
@@ -91,6 +92,19 @@ it("if the log refuses an entry, its transactions leave the pool, and all who se
   const outcomes = await Promise.allSettled(calls);
   expect(outcomes.map(({ reason }) => reason?.code)).toEqual(["not-leader", "not-leader"]);
   expect(node.pool.size.all).toBe(0);
+});
+
+it("a new leader judges no transaction by a chain that lacks the blocks of earlier leaders", async () => {
+  let isReplaying = true;
+  const { node, submission, entries } = await sequencer("primary", () => isReplaying);
+  const privateKey = new Uint8Array(32).fill(77);
+  const raw = signedBy(privateKey, {});
+  await expect(submission.take([raw])).rejects.toMatchObject({ code: "unreachable" });
+  node.mine({ withdrawals: [{ index: 1n, validatorIndex: 0n, address: addressOfKey(privateKey), amount: 10n ** 9n }] });
+  isReplaying = false;
+  const answer = submission.take([raw]);
+  entries[0].commit();
+  expect(await answer).toEqual([accepted(raw)]);
 });
 
 it("a standby forwards transactions that come together in one request, and keeps them in its pool", async () => {
