@@ -135,8 +135,9 @@ function addClientCommands(command: Command, input: StandardInput): void {
     .command("listaddresses")
     .description("show the wallet's addresses")
     .action(async () => {
-      const received = (await call("listreceivedbyaddress", 0, true)) as readonly { readonly address: string }[];
-      for (const { address } of received) print(address);
+      // No payment has so many confirmations, so the answer leaves out a miner's millions of rewards.
+      const received = await call("listreceivedbyaddress", 999_999_999, true);
+      for (const { address } of received as readonly { readonly address: string }[]) print(address);
     });
   command
     .command("printchain")

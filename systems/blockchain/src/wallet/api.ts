@@ -20,6 +20,7 @@ import type {
   LabelledAddress,
   PayeeFilter,
   Payment,
+  RewardTotal,
   ScriptInfo,
   SendOptions,
   SentPayment,
@@ -54,6 +55,8 @@ export interface Wallet {
   coin(outpoint: OutPoint): Coin | undefined;
   lockedCoins(): Steps<readonly Coin[]>;
   trustedAmounts(minDepth: number): Steps<readonly TrustedAmount[]>;
+  /** The sums of the entries that `history` leaves out for `payees`. It reads none of them. */
+  rewardTotals(minDepth: number): readonly RewardTotal[];
   /** A page of the history, newest first, and the total number of entries. Costs only as much as the page. */
   historyPage(skip: number, count: number): { readonly entries: readonly HistoryEntry[]; readonly total: number };
   transaction(txid: string): WalletTransaction | undefined;

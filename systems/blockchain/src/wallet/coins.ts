@@ -9,7 +9,7 @@ import { rewardCoin } from "./tx-store/old-rewards.ts";
 import { isReused, reusedScripts } from "./tx-store/reuse.ts";
 import type { TxStore } from "./tx-store/tx-store.ts";
 import { type OwnCoin, parentOf } from "./tx-store/wallet-tx.ts";
-import type { Coin, CoinQuery, TrustedAmount } from "./types.ts";
+import type { Coin, CoinQuery, RewardTotal, TrustedAmount } from "./types.ts";
 
 export interface CoinView {
   readonly txStore: TxStore;
@@ -54,6 +54,13 @@ export function* trustedAmountsOf(view: CoinView, minDepth: number): Steps<Trust
   }));
   return [...rewards, ...coins.filter(({ depth, trusted }) => trusted && depth >= minDepth)];
 }
+
+export const rewardTotalsOf = ({ txStore, chainInfo, book }: CoinView, minDepth: number): RewardTotal[] =>
+  txStore.oldRewards.totals(heightAt(minDepth, chainInfo)).map(({ owner, value, height }) => ({
+    address: book.addressOf(owner.script),
+    amount: value,
+    depth: chainInfo.height - height + 1,
+  }));
 
 function* unspentAmong(view: CoinView, coins: Iterable<OwnCoin>): Steps<Coin[]> {
   const { txStore, chainInfo } = view;

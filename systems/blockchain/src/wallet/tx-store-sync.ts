@@ -199,8 +199,9 @@ export class TxStoreSync {
       for (const owned of branch.scripts) {
         this.#scan = { sinceMs, progress: scannedScripts++ / keyPool.size };
         if (slicer.isOver) await slicer.next();
-        await this.#requireHistory(owned, first);
-        for await (const confirmed of this.#rewards.historyOf(txStore, owned, first, oldHeight)) {
+        // The index of rewards may be older than the pruning, and have some whose spending is gone.
+        const indexedHeight = (await this.#requireHistory(owned, first)) === "whole" ? oldHeight : -1;
+        for await (const confirmed of this.#rewards.historyOf(txStore, owned, first, indexedHeight)) {
           this.#throwIfAborted();
           keyPool.markUsed(owned);
           history.set(`${confirmed.height}/${confirmed.index}/${confirmed.blockHash.toString("hex")}`, confirmed);
@@ -217,16 +218,18 @@ export class TxStoreSync {
    * not at which heights. Pruning has kept this branch's transactions since `keptFrom`, so the missing ones should be
    * older. The UTXO set must confirm that, since the wallet file may have come from another node.
    */
-  async #requireHistory(owned: OwnedScript, first: number): Promise<void> {
+  async #requireHistory(owned: OwnedScript, first: number): Promise<"whole" | "pruned"> {
     const { chain, keyPool } = this.#options;
     try {
       await chain.requireHistory(owned.script, first);
+      return "whole";
     } catch (error) {
       const isPruned = error instanceof WalletError && error.code === "pruned";
       // No payment is older than block 1.
       const mayBeOlder = first > 1 && first >= (owned.branch.keptFrom ?? Infinity);
       if (!isPruned || !mayBeOlder || !(await chain.historyMatchesCoins?.(owned.script, first))) throw error;
       keyPool.markUsed(owned);
+      return "pruned";
     }
   }
 

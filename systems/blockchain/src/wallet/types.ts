@@ -276,3 +276,10 @@ export interface Scan {
 }
 
 export type Purpose = 44 | 49 | 84 | 86;
+
+/** What an address has received in old mining rewards. `depth` is that of the newest. */
+export interface RewardTotal {
+  readonly address: string | undefined;
+  readonly amount: number;
+  readonly depth: number;
+}

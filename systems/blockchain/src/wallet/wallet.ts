@@ -9,7 +9,7 @@ import { WalletError } from "../wallet-error.ts";
 import { AddressBook } from "./address-book.ts";
 import type { Wallet } from "./api.ts";
 import { CoinLocks } from "./coin-locks.ts";
-import { type CoinView, coinAt, coinsOf, lockedCoinsOf, trustedAmountsOf } from "./coins.ts";
+import { type CoinView, coinAt, coinsOf, lockedCoinsOf, rewardTotalsOf, trustedAmountsOf } from "./coins.ts";
 import type { WalletDependencies } from "./dependencies.ts";
 import type { WalletRecord } from "./file/document.ts";
 import { type ImportOutcome, importDescriptors } from "./import/importer.ts";
@@ -184,11 +184,12 @@ export class ChainWallet implements Wallet {
     return trustedAmountsOf(this.#view, minDepth);
   }
 
-  history({
-    withChange = false,
-    afterHeight = -1,
-    payees,
-  }: types.HistoryQuery = {}): Steps<readonly types.HistoryEntry[]> {
+  rewardTotals(minDepth: number): readonly types.RewardTotal[] {
+    return rewardTotalsOf(this.#view, minDepth);
+  }
+
+  history(query: types.HistoryQuery = {}): Steps<readonly types.HistoryEntry[]> {
+    const { withChange = false, afterHeight = -1, payees } = query;
     return entriesAfter(this.#historyContext, afterHeight, withChange ? "all" : "labelled", payees);
   }
 
@@ -196,10 +197,7 @@ export class ChainWallet implements Wallet {
     return entriesNewestFirst(this.#historyContext, payees);
   }
 
-  historyPage(
-    skip: number,
-    count: number,
-  ): { readonly entries: readonly types.HistoryEntry[]; readonly total: number } {
+  historyPage(skip: number, count: number): ReturnType<Wallet["historyPage"]> {
     const context = this.#historyContext;
     return { entries: entriesBetween(context, skip, count), total: context.txStore.timeline.entryCount };
   }

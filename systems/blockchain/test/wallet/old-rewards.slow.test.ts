@@ -1,8 +1,10 @@
 /** A miner's wallet that leaves its old rewards on disk must show the same as a twin that has all in memory. */
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { scriptOfAddress } from "../../src/address/address.ts";
+import { limits } from "../../src/limits/limits.ts";
 import { hashFromText } from "../../src/primitives/hash.ts";
+import { receivedMethods } from "../../src/rpc/wallet/received.ts";
 import { runToEnd } from "../../src/time-slices.ts";
 import type { Wallet } from "../../src/wallet/api.ts";
 import { walletChain, walletPool } from "../../src/wallet/node-ports.ts";
@@ -27,6 +29,24 @@ function listsOf(wallet: Wallet): Record<string, readonly unknown[]> {
     transactions: [...new Set(history.map(({ txid }) => txid))].map((txid) => wallet.transaction(txid)),
     used: runToEnd(wallet.addresses()).filter(({ used }) => used),
   };
+}
+
+/** What the wallet answers about its income, while no list may have an old reward. */
+async function incomeOf(wallet: Wallet, address: string): Promise<unknown[]> {
+  const context = { wallets: { loaded: () => [wallet] }, chain: { network } };
+  const call = (name: string, values) =>
+    receivedMethods.find((each) => each.name === name).run(context, values, { signal: new AbortController().signal });
+  const { listedRewards } = limits;
+  limits.listedRewards = 0;
+  onTestFinished(() => void Object.assign(limits, { listedRewards }));
+  const answers: unknown[] = [];
+  for (const minconf of [0, 500]) {
+    answers.push(await call("getreceivedbyaddress", { address, minconf }));
+    answers.push(await call("listreceivedbylabel", { minconf }));
+  }
+  await call("listreceivedbyaddress", { minconf: 999_999_999, include_empty: true });
+  limits.listedRewards = listedRewards;
+  return answers;
 }
 
 /**
@@ -59,7 +79,8 @@ it("a wallet with old rewards equals its twin after payments, restarts and deep 
   let files = await openBoth();
   let wallet = await files[0].create("w");
   let twin = await files[1].create("w", { mnemonic: wallet.mnemonic() });
-  const scripts = [await wallet.newAddress(), await wallet.newAddress()].map((one) => scriptOfAddress(one, network));
+  const addresses = [await wallet.newAddress(), await wallet.newAddress()];
+  const scripts = addresses.map((one) => scriptOfAddress(one, network));
   const inMemory = (): number => [...wallet.payer.planner.view().txStore.wtxs()].length;
   const compare = () => expectSame(wallet, twin);
 
@@ -86,6 +107,7 @@ it("a wallet with old rewards equals its twin after payments, restarts and deep 
     await mine(700);
     expect(inMemory()).toBeLessThan(wallet.info().transactions - 200);
     compare();
+    expect(await incomeOf(wallet, addresses[0])).toEqual(await incomeOf(twin, addresses[0]));
 
     // More than the recent rewards are worth. The twin's payment is news to the wallet.
     await pay(wallet, 13_000);
@@ -120,5 +142,32 @@ it("a wallet with old rewards equals its twin after payments, restarts and deep 
     expect(errors).toEqual([]);
   } finally {
     for (const file of files) await file.close();
+  }
+});
+
+it("rewards that were spent and then pruned while the wallet was away are not counted", {
+  timeout: 60_000,
+}, async () => {
+  await using node = await TestNode.open({ chain: { minRewardHistory: 40, prune: { kind: "manual" } } });
+  const options = { network, chain: walletChain(node.chain), pool: walletPool(node.mempool), gapLimit: 10 };
+  const open = () => openWallets(join(node.dir, "wallets.dat"), { ...options, now: () => node.clock.wallMs() });
+  await node.miner.generate(5, scriptOf(1));
+  let file = await open();
+  try {
+    const wallet = await file.create("w", { birthday: 3 });
+    const script = scriptOfAddress(await wallet.newAddress(), network);
+    await node.miner.generate(40, script);
+    await node.miner.generate(10, scriptOf(1));
+    const everything = { address: strangersAddress, amount: wallet.balances().trusted };
+    await wallet.send([everything], { subtractFeeFrom: [strangersAddress] });
+    await node.miner.generate(300, scriptOf(1));
+    await node.chain.rewards.extend(script, 100);
+    await file.close();
+    await node.chain.prune(60);
+    file = await open();
+    expect([node.chain.pruning.last, node.chain.rewards.endOf(script).count]).toEqual([60, 40]);
+    expect(file.get("w").balances().trusted).toBe(0);
+  } finally {
+    await file.close();
   }
 });

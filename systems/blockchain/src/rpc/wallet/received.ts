@@ -1,8 +1,8 @@
 /** JSON-RPC methods that sum up what a wallet's addresses and labels received. */
 
-import type { Steps } from "../../time-slices.ts";
+import { mapSteps, type Steps } from "../../time-slices.ts";
 import type { Wallet } from "../../wallet/api.ts";
-import type { HistoryEntry, PayeeFilter } from "../../wallet/types.ts";
+import type { HistoryEntry, PayeeFilter, RewardTotal } from "../../wallet/types.ts";
 import type { RpcContext, RpcMethod } from "../context.ts";
 import { RpcError } from "../errors.ts";
 import type { CoinAmount } from "../json.ts";
@@ -22,14 +22,16 @@ interface Filter {
   readonly include_immature_coinbase: boolean;
 }
 
-/** The payments in, by address. Those to addresses other than `only` may be incomplete. */
+/** One payment, or many as one. */
+type Income = Pick<RewardTotal, "amount" | "depth">;
+
+/** The payments in, by address. Of the old mining rewards, it has only those to `payees`. */
 function* received(
   wallet: Wallet,
   filter: Filter,
-  only?: readonly string[],
+  payees: PayeeFilter,
 ): Steps<ReadonlyMap<string, readonly HistoryEntry[]>> {
   const byAddress = new Map<string, HistoryEntry[]>();
-  const payees: PayeeFilter = ({ address = "" }) => only?.includes(address) ?? true;
   for (const entry of yield* wallet.history({ withChange: true, payees })) {
     yield;
     const { category, address, status } = entry;
@@ -43,13 +45,27 @@ function* received(
   return byAddress;
 }
 
-const sumOf = (entries: readonly HistoryEntry[]): number => entries.reduce((sum, { amount }) => sum + amount, 0);
+const incomeOf = ({ amount, status }: HistoryEntry): Income => ({ amount, depth: confirmationsOf(status) });
 
-const minDepth = (entries: readonly HistoryEntry[]): number =>
-  entries.length === 0 ? 0 : entries.reduce((min, { status }) => Math.min(min, confirmationsOf(status)), Infinity);
+/** For answers that name no transactions. These work however many rewards a miner has. */
+function* incomes(wallet: Wallet, filter: Filter): Steps<ReadonlyMap<string | undefined, readonly Income[]>> {
+  const byAddress = new Map<string | undefined, Income[]>();
+  for (const [address, entries] of yield* received(wallet, filter, () => false))
+    byAddress.set(address, yield* mapSteps(entries, incomeOf));
+  for (const total of wallet.rewardTotals(filter.minconf))
+    byAddress.set(total.address, [...(byAddress.get(total.address) ?? []), total]);
+  return byAddress;
+}
+
+const sumOf = (entries: readonly Pick<Income, "amount">[]): number =>
+  entries.reduce((sum, { amount }) => sum + amount, 0);
+
+const minDepth = (entries: readonly Income[]): number =>
+  entries.length === 0 ? 0 : entries.reduce((min, { depth }) => Math.min(min, depth), Infinity);
 
 function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: string | undefined): Steps<unknown> {
-  const found = yield* received(wallet, filter, only === undefined ? undefined : [only]);
+  const miners = new Set(wallet.rewardTotals(filter.minconf).map(({ address }) => address));
+  const found = yield* received(wallet, filter, ({ address }) => miners.has(address) && address === (only ?? address));
   const listed = (yield* wallet.labelled())
     .filter(({ address }) => only === undefined || address === only)
     .filter(({ address }) => withEmpty || found.has(address));
@@ -58,7 +74,7 @@ function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: st
     return {
       address,
       amount: coins(sumOf(entries)),
-      confirmations: minDepth(entries),
+      confirmations: minDepth(entries.map(incomeOf)),
       label,
       txids: entries.map(({ txid }) => txid),
     };
@@ -66,8 +82,8 @@ function* byAddress(wallet: Wallet, filter: Filter, withEmpty: boolean, only: st
 }
 
 function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unknown> {
-  const found = yield* received(wallet, filter);
-  const labels = new Map<string, HistoryEntry[]>();
+  const found = yield* incomes(wallet, filter);
+  const labels = new Map<string, Income[]>();
   for (const { address, label } of yield* wallet.labelled()) {
     const [entries, all = []] = [found.get(address), labels.get(label)];
     for (const entry of entries ?? []) all.push(entry);
@@ -80,7 +96,7 @@ function* byLabel(wallet: Wallet, filter: Filter, withEmpty: boolean): Steps<unk
 }
 
 function* sumFor(wallet: Wallet, addresses: readonly string[], filter: Filter): Steps<CoinAmount> {
-  const found = yield* received(wallet, filter, addresses);
+  const found = yield* incomes(wallet, filter);
   return coins(addresses.reduce((sum, address) => sum + sumOf(found.get(address) ?? []), 0));
 }
 

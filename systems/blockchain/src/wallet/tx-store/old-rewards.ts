@@ -154,11 +154,19 @@ export class OldRewards {
   /** For each script, the value of the rewards that are not loaded. */
   balances(maxHeight = Number.POSITIVE_INFINITY): { readonly owner: OwnedScript; readonly value: number }[] {
     return this.#parts({ maxHeight }).map(({ run, from, to }) => {
-      const first = this.#at(run, from);
-      let value = this.#at(run, to - 1).total - first.total + first.value;
+      let value = this.#valueOf({ run, from, to });
       for (const [number, { credits }] of run.loaded) if (number < to) value -= credits[0]!.value;
       return { owner: run.owner, value };
     });
+  }
+
+  /** For each script, the value of its rewards, spent or not, and the height of the newest. */
+  totals(maxHeight: number): { readonly owner: OwnedScript; readonly value: number; readonly height: number }[] {
+    return this.#parts({ maxHeight }).map((part) => ({
+      owner: part.run.owner,
+      value: this.#valueOf(part),
+      height: this.#at(part.run, part.to - 1).height,
+    }));
   }
 
   /** The coins for coin selection: the oldest that are neither loaded, worthless nor locked. They are worth most. */
@@ -200,6 +208,11 @@ export class OldRewards {
       .filter(({ owner }) => isWanted?.(owner) ?? true)
       .map((run) => ({ run, from: this.#numberFrom(run, minHeight), to: this.#numberFrom(run, maxHeight + 1) }))
       .filter(({ from, to }) => from < to);
+  }
+
+  #valueOf({ run, from, to }: Part): number {
+    const first = this.#at(run, from);
+    return this.#at(run, to - 1).total - first.total + first.value;
   }
 
   #locate(key: string): [run: Run, number: number] | undefined {

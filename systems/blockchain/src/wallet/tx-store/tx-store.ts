@@ -138,6 +138,8 @@ export class TxStore {
 
   /** As `connect`, for one transaction from the index. Transactions must be passed in the order of the chain. */
   replay({ transaction, height, blockHash, blockTime, index }: ConfirmedTransaction): void {
+    // Another descriptor with the same script may have taken it as an old reward.
+    if (index === 0 && this.oldRewards.find(hashKey(txid(transaction)))) return;
     this.#confirm(transaction, { hash: copyBytes(blockHash), height, time: blockTime, index });
   }
 
