@@ -107,11 +107,8 @@ class RangeWriter {
     const turn = Math.floor(runtime.wallMs() / HOUR_MS) % this.#stored.length;
     for (const range of this.#stored.filter((_, at) => isSuspect || at === turn)) {
       const key = rangeKey(root, range);
-      const bytes = await readWhole(key, destination.get(key, signal), Infinity).catch((error: unknown) =>
-        isBackupError(error, "missing") ? Buffer.alloc(0) : Promise.reject(error),
-      );
-      this.#onProgress();
-      if (isIntact(key, bytes)) continue;
+      // A read can go wrong on its way, and a member that prunes may not have these blocks any more.
+      if ((await this.#readsIntact(key)) || (await this.#readsIntact(key))) continue;
       await destination.delete([key], signal);
       this.#stored = this.#stored.filter((each) => each !== range);
     }
@@ -145,6 +142,15 @@ class RangeWriter {
     ranges.splice(kept);
     await fillTo(last, level);
     return ranges;
+  }
+
+  async #readsIntact(key: string): Promise<boolean> {
+    const { destination, signal } = this.#context;
+    const bytes = await readWhole(key, destination.get(key, signal), Infinity).catch((error: unknown) =>
+      isBackupError(error, "missing") ? Buffer.alloc(0) : Promise.reject(error),
+    );
+    this.#onProgress();
+    return isIntact(key, bytes);
   }
 
   async #isOnChain({ last, hash }: BlockRange): Promise<boolean> {

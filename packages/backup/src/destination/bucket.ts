@@ -140,7 +140,11 @@ class BucketDestination implements Destination {
     for (let offset = 0; ; ) {
       const from = offset;
       const command = new GetObjectCommand({ ...this.#objectAt(key), ...(from > 0 && { Range: `bytes=${from}-` }) });
-      const { Body } = await this.#request(key, signal, (options) => this.#client.send(command, options));
+      const { Body, ContentRange } = await this.#request(key, signal, (options) => this.#client.send(command, options));
+      if (from > 0 && !ContentRange?.startsWith(`bytes ${from}-`)) {
+        (Body as Readable).destroy();
+        throw new BackupError("unavailable", `The download of ${key} broke, and ${this.url} does not resume it.`);
+      }
       try {
         for await (const chunk of readBody(Body as Readable, this.#connection.timeoutMs, signal)) {
           offset += chunk.length;
