@@ -40,6 +40,7 @@ export { type ImportResult, importBlocks } from "./import.ts";
 export type { BlockRange } from "./make-witness.ts";
 export { ChainNode, type NodeOptions } from "./node.ts";
 export { type ChainOptions, openChain } from "./open.ts";
+export { blocksOfCopy, completeCopy, verifyCopiedBlock, verifyPartialCopy } from "./partial-copy.ts";
 export { backendSource, type ThreadChain } from "./thread.ts";
 export { verifyCopy } from "./verify-copy.ts";
 export { type ChainView, openView } from "./view.ts";
