@@ -8,7 +8,7 @@ import { findExpired } from "../catalogue/retention.ts";
 import type { Catalogue, Tip } from "../catalogue/types.ts";
 import type { Destination } from "../destination/types.ts";
 import { diskIdOf } from "../format/names.ts";
-import { isElsewhere } from "../location.ts";
+import { isElsewhere, isSamePlace } from "../location.ts";
 import { MINUTE_MS } from "../units.ts";
 import { audit } from "./audit.ts";
 import { type Departure, recordOwner } from "./claim.ts";
@@ -188,6 +188,12 @@ export class StoreArchiver {
     const hasKeys = catalogue.bases.at(-1)?.facts.holds !== undefined;
     const mayBeCopy = (store: string) => store !== this.store && (hasKeys || diskIdOf(store) === diskIdOf(this.store));
     const others = await loadStores(this.#context, system, mayBeCopy);
+    // A backup on request may find first that a chain is behind. The agent would learn that only at its own next one.
+    const isOwnFork = (other: Catalogue) =>
+      isSamePlace(placeOf(other), this.#context.location) &&
+      claimedAtMs(other) > claimedAtMs(catalogue) &&
+      other.parents.some(({ store, reason }) => store === this.store && reason === "behind");
+    if (!source.readLog && others.some(isOwnFork)) this.#leave({ reason: "behind" });
     const silenceMs = 2 * (source.readLog ? MINUTE_MS : schedule.periodMs);
     return findingsOf(catalogue, others, Math.max(this.#startedAtMs, runtime.wallMs() - silenceMs), runtime.wallMs());
   }

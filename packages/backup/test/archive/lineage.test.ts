@@ -1,6 +1,6 @@
 /** Copies, old disks, neighbours and disasters: each history keeps its own store, and a restore finds the right one. */
 import { describe, expect, test } from "vitest";
-import { findOwnStore, recordParent } from "../../src/agent/claim.ts";
+import { claimStore, findOwnStore, recordParent } from "../../src/agent/claim.ts";
 import { describeSource } from "../../src/agent/context.ts";
 import { systemRuntime } from "../../src/agent/runtime.ts";
 import { listBackups, verifyBackups } from "../../src/archive.ts";
@@ -205,6 +205,20 @@ test("a chain that is restored to an earlier block goes on in its store", async 
   await production.recordRestore("first", untilMs);
   await production.write("x");
   expect([production.name(), await production.restore()]).toEqual(["first", "abx"]);
+});
+
+test("a chain's agent follows the fork that a backup on request has made, before its own next backup", async () => {
+  const world = new World();
+  const source = world.store.source({ hasLog: false });
+  world.store.write("a");
+  const agent = world.start({ source, retentionMs: 4000 });
+  await world.run(1000);
+  const runtime = { ...systemRuntime, wallMs: world.now };
+  const { signal } = new AbortController();
+  const context = { system: "toy", location: HOME, source, destination: world.destination, runtime, signal };
+  const fork = await claimStore(context, await describeSource(context), { store: "first", reason: "behind" });
+  await world.run(5000);
+  expect([fork.store, agent.status().store]).toEqual([expect.stringMatching(/^first-fork-/), fork.store]);
 });
 
 test("old disks that are restored before the agent has seen them need no choice at the next restore", async () => {
