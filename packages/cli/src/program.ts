@@ -22,7 +22,7 @@ const HELP_END = `
 Systems:
 ${columns(Object.entries(SYSTEMS), { indent: "  " })}
 
-Durations take a unit, such as --timeout 5m. A bare number means seconds.
+Durations take a unit, such as --timeout 5m.
 
 Start here:
   coracle up kvstore`;

@@ -56,8 +56,8 @@ describe("common spellings", () => {
 
 describe.runIf(program("bash"))("completion in bash", () => {
   const complete = (line: string): string[] => {
-    const press = 'COMP_WORDS=(coracle "$@"); COMP_CWORD=$#; _coracle; echo "${COMPREPLY[*]}"';
-    const script = `${completionScript(commands, "bash")}${press}`;
+    const script = `${completionScript(commands, "bash")}
+      COMP_WORDS=(coracle "$@"); COMP_CWORD=$#; _coracle; echo "\${COMPREPLY[*]}"`;
     return execFileSync("bash", ["-c", script, "bash", ...line.split(" ")], { encoding: "utf8" }).match(/\S+/g) ?? [];
   };
 
