@@ -43,6 +43,17 @@ export async function runStep<T>(
   return results[0] as T;
 }
 
+/** If Ctrl-C ends the command during `work`, its last words are `advice`. */
+export function adviseOnInterrupt<T>(advice: string, work: () => Promise<T>): Promise<T> {
+  const advise = (): void => {
+    process.once("exit", () => process.stderr.write(`${advice}\n`));
+    // Any other listener cleans up, and exits by itself.
+    if (process.listenerCount("SIGINT") === 0) process.exit(INTERRUPTED);
+  };
+  process.prependOnceListener("SIGINT", advise);
+  return work().finally(() => process.off("SIGINT", advise));
+}
+
 async function runLive(steps: readonly Step[]): Promise<void> {
   const tasks = steps.map(({ title, run }) => ({
     title,

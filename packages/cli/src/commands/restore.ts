@@ -15,10 +15,13 @@ import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects.ts";
+import { adviseOnInterrupt } from "../progress.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 const UNCHANGED = "Nothing was changed.";
+const INTERRUPTED_RESTORE = "The restore may be unfinished. Keep clients away, and run the same command again.";
+const INTERRUPTED_JOB = "If the restore's Job has started, it goes on. Keep clients away until it has ended.";
 
 export async function restore(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const system = await findSystemWithBackups(name);
@@ -49,14 +52,16 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   await confirm(`Replace all data of ${target} by the backup ${plan.name}?`);
   const copies = await keepPresent(call, inputs, plan);
   if (copies.isMissing) await confirm("Go on without a backup of the present data?");
-  const { result, replaced = copies.data } = await inputs
-    .step(`Restore ${target} from ${plan.name}`, (context) =>
+  const copyLines = copies.kept.map(({ folder }) => `\nA copy from before the restore is in ${folder}`).join("");
+  const advice = inputs.source === "job" ? INTERRUPTED_JOB : INTERRUPTED_RESTORE;
+  const { result, replaced = copies.data } = await adviseOnInterrupt(advice + copyLines, () =>
+    inputs.step(`Restore ${target} from ${plan.name}`, (context) =>
       plan.run(context, { isUnsaved: copies.isMissing === true }),
-    )
-    .catch((error: Error) => {
-      for (const { folder } of copies.kept) error.message += `\nA copy from before the restore is in ${folder}`;
-      throw error;
-    });
+    ),
+  ).catch((error: Error) => {
+    error.message += copyLines;
+    throw error;
+  });
 
   const undo = replaced && undoCommand(call, inputs, replaced);
   const lines = [
