@@ -1,7 +1,9 @@
 import { expect, it } from "vitest";
 import { EventFinder, isWrite } from "../src/archive/events.ts";
+import { PROBE_KEY } from "../src/server/restore-gate.ts";
 import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";
+import { restoreOperation } from "../src/store/staged-restore.ts";
 
 const entryAt = (second: number, ...operations: Operation[]) => {
   const timeMs = second * 1000;
@@ -29,4 +31,17 @@ it("counts a write behind housekeeping in the same entry, and not housekeeping a
   const housekeeping = [operation("reap", "100"), operation("slots", "{}", "x".repeat(300))];
   expect(isWrite(entryAt(1, ...housekeeping))).toBe(false);
   expect(isWrite(entryAt(1, ...housekeeping, inDatabase(operation("put", "k", "v"), 3)))).toBe(true);
+});
+
+it("counts a restore as a write only once it finishes", () => {
+  const steps = [
+    operation("remove", PROBE_KEY),
+    restoreOperation("begin", "id"),
+    restoreOperation("add", "id", ["0", "k", "v"]),
+    restoreOperation("drop", "id"),
+  ];
+  expect(steps.filter((step) => isWrite(entryAt(1, step)))).toEqual([]);
+  expect(isWrite(entryAt(1, restoreOperation("finish", "id", ["1"])))).toBe(true);
+  expect(isWrite(entryAt(1, operation("remove", "k")))).toBe(true);
+  expect(isWrite(entryAt(1, operation("remove", PROBE_KEY, "k")))).toBe(true);
 });

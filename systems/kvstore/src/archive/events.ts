@@ -1,12 +1,13 @@
 /** Finds the entries that an operator may want to go back before. It sees commands, not what they did. */
 import type { LogEntry, LogEvent } from "@coracle/backup/archive";
 import { KvStoreError } from "../errors.ts";
+import { PROBE_KEY } from "../server/restore-gate.ts";
 import { type DecodedOperation, decodeEntry, decodeOperation, hasOperation } from "../store/entry.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { RESTORE_OPERATIONS } from "../store/staged-restore.ts";
 
 const { clear, edit, reap, remove, rewind, slots, swap, take, transaction } = OPERATIONS;
-const { finish } = RESTORE_OPERATIONS;
+const { add, addParts, begin, drop, extend, extendPart, finish, perform } = RESTORE_OPERATIONS;
 
 const codeTest = (...rows: readonly { readonly code: number }[]): ((code: number) => boolean) => {
   const codes = new Set(rows.map(({ code }) => code));
@@ -14,6 +15,7 @@ const codeTest = (...rows: readonly { readonly code: number }[]): ((code: number
 };
 const mayDestroy = codeTest(clear, edit, finish, remove, swap, take, transaction);
 const isHousekeeping = codeTest(reap, rewind, slots);
+const isStaging = codeTest(add, addParts, begin, drop, extend, extendPart, perform);
 
 /** A burst deletes at least `MIN_BURST_KEYS` within `BURST_MS`, and `BURST_FACTOR` times as many as just before. */
 const MIN_BURST_KEYS = 1000;
@@ -28,7 +30,15 @@ interface Bucket {
   keys: number;
 }
 
-export const isWrite = ({ data }: LogEntry): boolean => hasOperation(data, (code) => !isHousekeeping(code));
+/** A restore writes nothing until it finishes. So an empty store whose restore was interrupted has never held data. */
+export const isWrite = ({ data }: LogEntry): boolean =>
+  hasOperation(data, (code) => !isHousekeeping(code) && !isStaging(code)) && !isRestoreProbe(data);
+
+function isRestoreProbe(entry: Uint8Array): boolean {
+  if (hasOperation(entry, (code) => code !== remove.code)) return false;
+  const keys = operationsIn(entry).flatMap(({ args }) => args);
+  return keys.length === 1 && String(keys[0]) === PROBE_KEY;
+}
 
 /** Give it one shard's entries in order. */
 export class EventFinder {
