@@ -3,7 +3,7 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { changedPaths, fingerprintOf, headCommit } from "./ci/changes.mjs";
-import { budgetOf, CORE, inTurn, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
+import { budgetOf, CORE, inTurn, isNightly, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
 import { addToHistory, readDurations, readHistory, recordDurations } from "./ci/records.mjs";
 import { listOf, minutes, tableOf } from "./ci/report.mjs";
 import { runLongTests, STEPS } from "./ci/steps.mjs";
@@ -149,19 +149,22 @@ async function runWithinBudget() {
     await runFiles(round);
     queue = queue.filter(({ path }) => !started.has(path));
   } while (budget - elapsedSeconds() >= MIN_ROUND_SECONDS);
-  console.log(`\n${listOf("NOT RUN, and first in the next runs (.ci/run --all runs them)", queue)}`);
+  const waiting = queue.filter((file) => !isNightly(file));
+  console.log(`\n${listOf("NOT RUN, and first in the next runs (.ci/run --all runs them)", waiting)}`);
+  console.log(listOf("NOT RUN, since they run only with --all", queue.filter(isNightly)));
 }
 
 const chosen = chosenFiles();
 if (options["dry-run"]) {
   const queue = chosen ?? queueOfFiles();
   const round = chosen ?? nextRound(queue, budgetOf(secondsOf("npm test")) - secondsOf("build") - stepsSeconds());
-  const later = queue.filter((file) => !round.includes(file));
+  const later = queue.filter((file) => !round.includes(file) && !isNightly(file));
   if (chosen) console.log(listOf("Long tests", chosen));
   else {
     const inFirstRound = round.filter((file) => !isRequired(file));
     console.log(listOf("The core, and changed tests", round.filter(isRequired)));
     console.log(`${listOf("In turn", inFirstRound)}\n${listOf("As far as time is left", later)}`);
+    console.log(listOf("Only with --all", queue.filter(isNightly)));
   }
   process.exit(0);
 }

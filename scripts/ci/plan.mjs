@@ -36,12 +36,21 @@ const MAX_BUDGET_SECONDS = 32 * 60;
 const HEAD_START_RUNS = 2;
 /** A round is planned for this share of the time that is left, so that the next can correct its estimates. */
 const ROUND_SHARE = 0.8;
+/** Each of these takes over ten minutes, and would delay the turns of hundreds of others. */
+const NIGHTLY_FOLDER = "packages/cli/test/e2e/disasters/";
 
 /** @param {number} quickSeconds How long `npm test` takes. */
 export const budgetOf = (quickSeconds) => Math.min(BUDGET_FACTOR * quickSeconds, MAX_BUDGET_SECONDS);
 
 /** @param {TestFile} file */
 export const isRequired = ({ path, isChanged }) => isChanged || CORE.includes(path);
+
+/**
+ * Whether the file takes no turns. It runs with `--all`, by its name, or when it has changed.
+ *
+ * @param {TestFile} file
+ */
+export const isNightly = (file) => file.path.startsWith(NIGHTLY_FOLDER) && !isRequired(file);
 
 /**
  * How long these files take together. Vitest runs the kinds with different numbers of workers one after the other.
@@ -84,7 +93,8 @@ export function inTurn(files, seed) {
 export function nextRound(queue, secondsLeft) {
   const round = queue.filter(isRequired);
   const limit = Math.max(ROUND_SHARE * secondsLeft, secondsFor(round));
-  for (const file of queue) if (!isRequired(file) && secondsFor([...round, file]) <= limit) round.push(file);
+  for (const file of queue)
+    if (!isRequired(file) && !isNightly(file) && secondsFor([...round, file]) <= limit) round.push(file);
   return round;
 }
 

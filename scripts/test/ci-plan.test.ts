@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { root } from "@coracle/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { budgetOf, CORE, inTurn, nextRound, partsOf, secondsFor } from "../ci/plan.mjs";
+import { budgetOf, CORE, inTurn, isNightly, nextRound, partsOf, secondsFor } from "../ci/plan.mjs";
 import { readDurations } from "../ci/records.mjs";
 
 const fileOf = (path, seconds, rest = {}) => ({
@@ -42,6 +42,12 @@ describe("a run", () => {
   it("includes the core and the changed tests, even without time for them", () => {
     const files = [fileOf("other", 101), fileOf(CORE[0], 100), fileOf("changed", 100, { isChanged: true })];
     expect(pathsOf(runOf(files, 0).ran).sort()).toEqual(["changed", CORE[0]]);
+  });
+
+  it("leaves a table of disasters to the nightly run, unless it has changed", () => {
+    const path = "packages/cli/test/e2e/disasters/kvstore.test.ts";
+    expect(runOf([fileOf(path, 1)], 1000).ran).toEqual([]);
+    expect(pathsOf(runOf([fileOf(path, 1, { isChanged: true })], 1000).ran)).toEqual([path]);
   });
 
   it("takes the file that has waited longest, and a simulation of a changed package sooner", () => {
@@ -89,9 +95,10 @@ describe("by the recorded durations", () => {
   });
 
   it("no file waits more than ten runs for its turn, even if every package changes each time", () => {
+    const takingTurns = files.filter((file) => !isNightly(file));
     let longestWait = 0;
     for (let run = 1; run <= 24; run++) {
-      longestWait = Math.max(longestWait, ...files.map(({ lastRun }) => run - lastRun));
+      longestWait = Math.max(longestWait, ...takingTurns.map(({ lastRun }) => run - lastRun));
       for (const file of runOf(files, secondsForFiles, { seed: `${run}` }).ran) file.lastRun = run;
     }
     expect(longestWait).toBeLessThanOrEqual(10);
