@@ -33,13 +33,20 @@ export async function importDescriptors(
   const { config, keyPool, keychain, txStoreSync, save } = deps;
   txStoreSync.requireIdle();
   if (keychain.hasSecret) keychain.requireOpen();
+  // Most requests name the same time, and finding its height reads headers from the disk.
+  const heights = new Map<number, number>();
+  const heightSince = (seconds: number): number => {
+    const height = heights.get(seconds) ?? config.chain.heightSince(seconds);
+    heights.set(seconds, height);
+    return height;
+  };
   const importContext = {
     network: config.network,
     lookAhead: config.gapLimit ?? KEYPOOL_SIZE,
     hasSecret: keychain.hasSecret,
     known: (text: string) => keyPool.find(text),
     imported: (text: string) => (keychain.isOpen ? keychain.imported(text) : undefined),
-    heightSince: (seconds: number) => config.chain.heightSince(seconds),
+    heightSince,
   };
   const before = keyPool.branches.map((branch) => ({ branch, isActive: branch.isActive, birthday: branch.birthday }));
   const outcomes: ImportOutcome[] = [];
