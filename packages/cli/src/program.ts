@@ -44,7 +44,7 @@ export function createProgram(): Command {
 const taskOrder = Object.values(TASKS).flat();
 const firstWord = (usage: string): string => usage.split(" ")[0] ?? "";
 const taskOf = ({ usage }: CommandDefinition): string =>
-  Object.entries(TASKS).find(([, names]) => names.includes(firstWord(usage)))?.[0] ?? "Other";
+  Object.entries(TASKS).find(([, names]) => names.includes(firstWord(usage)))?.[0] ?? "Commands";
 
 /** The parent of a command: `cluster start` belongs to the group `cluster`, which is created on first use. */
 function parentOf(program: Command, { usage }: CommandDefinition): Command {

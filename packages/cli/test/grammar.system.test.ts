@@ -18,7 +18,7 @@ it("the help has each command under a task, and lists all systems", async () => 
     .configureOutput({ writeOut: (text) => (help += text) })
     .outputHelp();
   expect(help.match(/^\S.*(?=:$)/gm)).toEqual(["Options", ...Object.keys(TASKS), "Systems", "Start here"]);
-  expect(help).toMatch(/^Back up and restore:\n {2}backup /m);
+  expect(help).toMatch(/^Commands to back up and restore:\n {2}backup /m);
 });
 
 describe("common spellings", () => {

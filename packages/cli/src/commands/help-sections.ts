@@ -1,14 +1,17 @@
 /** What `coracle --help` shows: the commands by task, and the systems. */
 
-/** The first words of the commands, by their heading, both in the order of the help. */
+/**
+ * The first words of the commands, by their heading, both in the order of the help. Each heading begins with "Commands",
+ * since scripts that read the help look for that.
+ */
 export const TASKS: Readonly<Record<string, readonly string[]>> = {
-  "Run a system": ["doctor", "up", "status", "logs", "dashboard", "down"],
-  "Maintain it": ["switchover", "scale", "compact", "verify", "replace-disk"],
-  "Back up and restore": ["backup", "backups", "restore"],
-  "Inspect a bridge (mezo, mojave)": ["transfer", "audit", "cover"],
-  "Test a failover": ["drill", "fault"],
-  "Use the embedded cluster": ["cluster", "node", "env", "kubeconfig", "address"],
-  Other: ["completion", "version"],
+  "Commands to run a system": ["doctor", "up", "status", "logs", "dashboard", "down"],
+  "Commands to maintain it": ["switchover", "scale", "compact", "verify", "replace-disk"],
+  "Commands to back up and restore": ["backup", "backups", "restore"],
+  "Commands to inspect a bridge (mezo, mojave)": ["transfer", "audit", "cover"],
+  "Commands to test a failover": ["drill", "fault"],
+  "Commands for the embedded cluster": ["cluster", "node", "env", "kubeconfig", "address"],
+  "Commands about coracle itself": ["completion", "version"],
 };
 
 export const SYSTEMS: Readonly<Record<string, string>> = {
