@@ -57,6 +57,8 @@ export class Applier {
   #isWaitingForDisk = false;
   #isResumeDue = false;
   #hasLoweredAck = false;
+  /** The epoch that this member led in the previous step, if it did. */
+  #ledEpoch: number | undefined;
 
   /** `resumeLater` must submit the input `resume` in a later turn of the event loop, unless the log has stopped. */
   constructor(
@@ -78,7 +80,10 @@ export class Applier {
     if (input.type === "resume") [this.#isResumeDue, this.#isYielding] = [false, false];
     if (install) this.#dropQueue();
     else if (applyTo !== undefined) this.#enqueue(applyTo);
-    if (this.#queue.length > 0) this.#applyQueued();
+    const leadingEpoch = this.#core.isLeading ? this.#core.leadingEpoch : undefined;
+    // A switchover resigns in the step of its last commit. Proposals that this step leaves unanswered are rejected.
+    if (this.#queue.length > 0) this.#applyQueued(leadingEpoch ?? this.#ledEpoch);
+    this.#ledEpoch = leadingEpoch;
     if (this.#queue.length === 0) this.#currentAt = this.#core.currentAt;
     if (!this.#hasLoweredAck || this.#isFarBehind) return;
     // The core answers `resume` with an ack. Writes would otherwise wait for the next heartbeat.
@@ -132,10 +137,10 @@ export class Applier {
     return this.#core.isLeading ? undefined : this.#settings.longEntries;
   }
 
-  #applyQueued(): void {
-    const core = this.#core;
+  #applyQueued(ownEpoch: number | undefined): void {
     const last = (this.#queue.at(-1) as PendingApply).to;
-    if (core.isLeading && core.epochAt(this.#applied + 1) === core.leadingEpoch) this.#apply(this.#entriesTo(last));
+    const isOwn = ownEpoch !== undefined && this.#core.epochAt(this.#applied + 1) === ownEpoch;
+    if (isOwn) this.#apply(this.#entriesTo(last));
     else if (!this.#isYielding) this.#applySlice(last);
     const done = this.#queue.findLastIndex(({ to }) => to <= this.#applied);
     this.#currentAt = this.#queue.splice(0, done + 1).at(-1)?.currentAt ?? this.#currentAt;
