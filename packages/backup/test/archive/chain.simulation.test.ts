@@ -6,7 +6,7 @@ import { loadCatalogues } from "../../src/catalogue/load.ts";
 import { BackupError } from "../../src/errors.ts";
 import { HistoryReader } from "../../src/recovery/history.ts";
 import { HOUR_MS, MINUTE_MS } from "../../src/units.ts";
-import { restoredBlocks, ToyChain } from "./toy-chain.ts";
+import { copyId, restoredBlocks, ToyChain } from "./toy-chain.ts";
 import { every, World } from "./world.ts";
 
 const STEPS = 120;
@@ -105,7 +105,7 @@ class Simulation {
         const blocks = await restoredBlocks(history).catch((error) => {
           if (!base.blocks?.ranges.some((name) => this.#harmed.has(`${root}blocks/${name}`))) throw error;
         });
-        if (blocks) expect(JSON.stringify(blocks)).toBe(JSON.stringify(this.#chain.copies.get(timeMs)));
+        if (blocks) expect(JSON.stringify(blocks)).toBe(JSON.stringify(this.#chain.copies.get(copyId(base.facts))));
       }
     }
   }

@@ -14,6 +14,9 @@ export interface ToyBlock {
 
 const REORG_DEPTH = 6;
 
+/** Two agents can copy the chain in the same millisecond, with a block in between. */
+export const copyId = ({ timeMs, digest }: BaseFacts): string => `${timeMs} ${digest}`;
+
 /** The blocks of a backup, oldest first. */
 export async function restoredBlocks(history: ShardHistory): Promise<ToyBlock[]> {
   const older = history.blocks ? (await collect(history.blocks.read("oldest-first"))).flat() : [];
@@ -28,8 +31,8 @@ export class ToyChain {
   isOldRelease = false;
   /** How many blocks the agent has been sent. */
   sent = 0;
-  /** What the member had at each copy, by the backup's time. */
-  readonly copies = new Map<number, ToyBlock[]>();
+  /** What the member had at each copy, by `copyId`. */
+  readonly copies = new Map<string, ToyBlock[]>();
   /** Runs before each call is answered. */
   before: () => unknown = () => undefined;
   restored: ToyBlock[] = [];
@@ -123,7 +126,7 @@ export class ToyChain {
       ...(anchor && { anchor: { height: anchor.height, hash: anchor.hash } }),
     };
     this.sent += file.length;
-    this.copies.set(facts.timeMs, blocks.slice(this.oldest - 1));
+    this.copies.set(copyId(facts), blocks.slice(this.oldest - 1));
     const hasGap = after > 0 && file[0].height === after + 1;
     return { facts, gap: hasGap ? { hash: file[0].parent, first: this.oldest } : undefined };
   }
