@@ -5,12 +5,12 @@
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { type BackupContext, type BackupModule, type Loss, type RestoreOptions, saveFolder } from "@coracle/backup";
-import { backup, describeBackup } from "./cli/backup.ts";
-import { findBackup } from "./cli/backup-file.ts";
-import { checkSource, restore as restoreFile } from "./cli/restore.ts";
-import { withProgress } from "./cli/restore-progress.ts";
-import { describeRestore } from "./cli/restore-report.ts";
-import type { RestoreScope } from "./cli/shards/restore-plan.ts";
+import { backup, describeBackup } from "./backup/backup.ts";
+import { findBackup } from "./backup/backup-file.ts";
+import { checkSource, restore as restoreFile } from "./backup/restore.ts";
+import { withProgress } from "./backup/restore-progress.ts";
+import { describeRestore } from "./backup/restore-report.ts";
+import type { RestoreScope } from "./backup/shards/restore-plan.ts";
 import type { Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
 import { lossesOfDeletingAll, lossesOfDeletingPods } from "./operator/deletion.ts";

@@ -2,10 +2,10 @@
  * kvstore: a replicated key-value store with automatic failover. It is mainly a program (`kvstore server`, see
  * README.md). These exports are for tests, drills and tools that read its data.
  */
-export { type BackupResult, backup } from "./cli/backup.ts";
-export type { BackupOptions } from "./cli/backup-options.ts";
-export { readStatus } from "./cli/status.ts";
+export { type BackupResult, backup } from "./backup/backup.ts";
+export type { BackupOptions } from "./backup/backup-options.ts";
 export { Client, callOnce, type Target } from "./client/client.ts";
+export { readStatus } from "./client/status.ts";
 export { askOnce } from "./deprecated.ts";
 export { KvStoreError, type KvStoreErrorCode } from "./errors.ts";
 export { startReplica } from "./node/replica.ts";

@@ -7,7 +7,7 @@ import { eventually, tempDir, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ContentDigest } from "../src/archive/content.ts";
 import { backupSystemAt } from "../src/archive/system.ts";
-import { stageRestore } from "../src/cli/replace.ts";
+import { stageRestore } from "../src/backup/replace.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { moment, startArchive, stringsIn, systemOf } from "./support/archive.ts";

@@ -2,9 +2,9 @@
 import { readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { listBackups } from "../src/cli/backup-file.ts";
-import { chooseDisplaced } from "../src/cli/backup-room.ts";
+import { backup } from "../src/backup/backup.ts";
+import { listBackups } from "../src/backup/backup-file.ts";
+import { chooseDisplaced } from "../src/backup/backup-room.ts";
 import { callOnce } from "../src/client/client.ts";
 import { sharedSolo, tempDir } from "./support/fixtures.ts";
 

@@ -2,11 +2,11 @@
 import { readdir } from "node:fs/promises";
 import { basename } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { checkBackup, findBackup } from "../src/cli/backup-file.ts";
+import { backup } from "../src/backup/backup.ts";
+import { checkBackup, findBackup } from "../src/backup/backup-file.ts";
+import { restore } from "../src/backup/restore.ts";
+import { type OwnsKey, replaceInShards, withMovesPaused } from "../src/backup/restore-shards.ts";
 import { runProgram } from "../src/cli/program.ts";
-import { restore } from "../src/cli/restore.ts";
-import { type OwnsKey, replaceInShards, withMovesPaused } from "../src/cli/restore-shards.ts";
 import { Client, callOnce, formatReply, type Target } from "../src/client/client.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { ShardedStore, shardsOf } from "./support/shards.ts";

@@ -2,7 +2,7 @@
 import { until } from "@coracle/testing";
 import { Cluster } from "ioredis";
 import { expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
+import { backup } from "../src/backup/backup.ts";
 import { switchover } from "../src/cli/switchover.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { tempDir } from "./support/fixtures.ts";

@@ -4,7 +4,7 @@ import { unpaced } from "@coracle/base/integrity";
 import { Random } from "@coracle/sim";
 import { eventually, until } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
+import { backup } from "../src/backup/backup.ts";
 import { send } from "./support/conversation.ts";
 import { many, SETUP_COMMANDS } from "./support/every-type.ts";
 import { tempDir } from "./support/fixtures.ts";

@@ -2,8 +2,8 @@
 import type { LogStatus } from "@coracle/lease-log";
 import { until } from "@coracle/testing";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
 import { LmdbTable } from "../src/store/lmdb-table.ts";

@@ -5,8 +5,8 @@
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { isSystemRow } from "../src/store/collections/parts.ts";
 import { encodeEntry } from "../src/store/entry.ts";
 import { operation } from "../src/store/operations.ts";

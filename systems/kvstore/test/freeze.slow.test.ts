@@ -1,8 +1,8 @@
 /** No write is acknowledged between a safety copy and the step that replaces the data. */
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { Client, callOnce, formatReply } from "../src/client/client.ts";
 import { beginMigration } from "../src/migration/begin.ts";
 import { openStoreSide } from "../src/migration/sides.ts";

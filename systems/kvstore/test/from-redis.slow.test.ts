@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { received, send } from "./support/conversation.ts";
 import { READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
 import { tempDir } from "./support/fixtures.ts";

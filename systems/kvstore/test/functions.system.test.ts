@@ -1,7 +1,7 @@
 /** Libraries of functions: they answer like a real Redis, and are stored and replicated like other data. */
 import { describe, expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { payloadOfLibraries } from "../src/rdb/libraries.ts";
 import { received, send, type Words } from "./support/conversation.ts";
 import { sharedRedis74, sharedSolo, tempDir } from "./support/fixtures.ts";

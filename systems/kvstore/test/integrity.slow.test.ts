@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type Damage, damageIn, unpaced } from "@coracle/base/integrity";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { backup } from "../src/cli/backup.ts";
+import { backup } from "../src/backup/backup.ts";
 import { callOnce } from "../src/client/client.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { indexKey } from "../src/store/expiry-index.ts";

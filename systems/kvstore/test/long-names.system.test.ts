@@ -1,8 +1,8 @@
 /** Names and bounds that are as long as the key of a row can be, or longer. */
 import { silentLogger } from "@coracle/pod";
 import { expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { encodeEntry, encodeOperation, type Operation } from "../src/store/entry.ts";
 import { type MetadataKind, metadataArguments } from "../src/store/metadata.ts";
 import { operation, operationOn, transactionOf } from "../src/store/operations.ts";

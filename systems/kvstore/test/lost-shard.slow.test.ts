@@ -1,8 +1,8 @@
 /** Restores one shard, while the others keep their newer writes. */
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { callOnce, formatReply } from "../src/client/client.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { callOn, ShardedStore, shardsOf } from "./support/shards.ts";

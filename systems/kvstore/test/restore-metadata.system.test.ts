@@ -1,8 +1,8 @@
 /** A restore keeps the present users and libraries only if the backup has none. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { sendBackup, stageRestore } from "../src/cli/replace.ts";
+import { backup } from "../src/backup/backup.ts";
+import { sendBackup, stageRestore } from "../src/backup/replace.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { withProgress } from "../src/cli/restore-progress.ts";
+import { withProgress } from "../src/backup/restore-progress.ts";
 
 afterEach(() => void vi.useRealTimers());
 

@@ -5,10 +5,10 @@
 import { cp, mkdir, open, readdir, readFile, truncate, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { checkBackup } from "../src/cli/backup-file.ts";
-import { restore } from "../src/cli/restore.ts";
-import { restoreOffline } from "../src/cli/restore-offline.ts";
+import { backup } from "../src/backup/backup.ts";
+import { checkBackup } from "../src/backup/backup-file.ts";
+import { restore } from "../src/backup/restore.ts";
+import { restoreOffline } from "../src/backup/restore-offline.ts";
 import { callOnce } from "../src/client/client.ts";
 import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { startProcess } from "./support/server-process.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { onceAvailable, UnchangedError } from "../src/cli/restore-wait.ts";
+import { onceAvailable, UnchangedError } from "../src/backup/restore-wait.ts";
 import { KvStoreError, TlsError } from "../src/errors.ts";
 import { withRetries } from "../src/migration/shard-link.ts";
 import { IMPORTING } from "../src/store/import-steps.ts";

@@ -1,9 +1,9 @@
 /** Which of the copies that `restore --replace` makes are kept. */
 import { basename } from "node:path";
 import { expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { listBackups } from "../src/cli/backup-file.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { listBackups } from "../src/backup/backup-file.ts";
+import { restore } from "../src/backup/restore.ts";
 import { callOnce } from "../src/client/client.ts";
 import { soloPerTest, tempDir } from "./support/fixtures.ts";
 

@@ -1,8 +1,8 @@
 /** CONFIG values, users and function libraries hold on all shards. */
 import { until } from "@coracle/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { StatusTable } from "../src/shards/status.ts";
 import { corrupt } from "../src/store/damage.ts";
 import { isBookkeepingKey } from "../src/store/metadata.ts";

@@ -1,8 +1,8 @@
 /** Long strings give the same replies in both layouts, cost what a command touches, and survive every kind of copy. */
 import { testSeed, until } from "@coracle/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import { Client } from "../src/client/client.ts";
 import { ReplyError } from "../src/reply.ts";
 import { findCommand, queriesWith } from "../src/server/commands/commands.ts";

@@ -2,8 +2,8 @@
 import { LeaseLogError, type LogStatus, type OpenReplicatedLog } from "@coracle/lease-log";
 import { until } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { backup } from "../src/cli/backup.ts";
-import { restore } from "../src/cli/restore.ts";
+import { backup } from "../src/backup/backup.ts";
+import { restore } from "../src/backup/restore.ts";
 import type { KvServer } from "../src/server/server.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { metadataArguments } from "../src/store/metadata.ts";

@@ -1,6 +1,6 @@
 /** Checks a snapshot as a restore does, and digests its logical content. */
 import { createHash, type Hash } from "node:crypto";
-import { keysFilter } from "../cli/snapshot-keys.ts";
+import { keysFilter } from "../backup/snapshot-keys.ts";
 import type { SnapshotRows } from "../rdb/content.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
 import type { Row } from "../store/keyspace.ts";

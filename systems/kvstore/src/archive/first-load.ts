@@ -2,7 +2,7 @@
 import { BackupError } from "@coracle/backup";
 import type { FirstLoad, RecoveryContext } from "@coracle/backup/archive";
 import { connectKube, INSTALLATION_VARIABLE, type KubeClient, nameIn, resources } from "@coracle/kube";
-import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
+import { describeRestore, type RestoreResult } from "../backup/restore-report.ts";
 import { awaitsBackup, FIRST_LOAD_ANNOTATION } from "../server/first-load.ts";
 
 type Restore = (context: RecoveryContext, folder: string, isDryRun: boolean) => Promise<RestoreResult>;

@@ -2,9 +2,9 @@
 import { lookup } from "node:dns/promises";
 import { BackupError } from "@coracle/backup";
 import { pause } from "@coracle/base/async";
-import { jsonIn } from "../cli/shards/layout.ts";
 import { Client, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { jsonIn } from "../find-shards.ts";
 import type { MemberReport } from "../server/commands/archive.ts";
 import type { Endpoint } from "../shards/topology.ts";
 

@@ -1,7 +1,7 @@
 /** A running kvstore, as the backup agent sees it: base backups come from replicas, and the log from primaries. */
 import { BackupError, DivergedError, isBackupError, isDiverged } from "@coracle/backup";
 import type { BackupSource, BaseFacts, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
-import { positionIn } from "../cli/snapshot-sources.ts";
+import { positionIn } from "../backup/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import type { MemberReport } from "../server/commands/archive.ts";

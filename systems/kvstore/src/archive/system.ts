@@ -1,10 +1,10 @@
 /** kvstore's part in scheduled backups and point-in-time recovery. `@coracle/backup` does the rest. */
 import { basename, join } from "node:path";
 import type { BackupSystem, RebuildTarget, RecoveryContext } from "@coracle/backup/archive";
-import { restore } from "../cli/restore.ts";
-import { withProgress } from "../cli/restore-progress.ts";
-import { describeRestore, type RestoreResult } from "../cli/restore-report.ts";
-import { keysIn } from "../cli/snapshot-keys.ts";
+import { restore } from "../backup/restore.ts";
+import { withProgress } from "../backup/restore-progress.ts";
+import { describeRestore, type RestoreResult } from "../backup/restore-report.ts";
+import { keysIn } from "../backup/snapshot-keys.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";
 import { LOADER_NAME } from "../server/first-load.ts";
 import { passwordsOf } from "../server/passwords.ts";

@@ -1,17 +1,17 @@
 /** Defines the client subcommands of the `kvstore` CLI, with the library commander. */
 import { withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { withProgress } from "../backup/restore-progress.ts";
+import { describeChecked, describeRestore } from "../backup/restore-report.ts";
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
+import { readLayout } from "../find-shards.ts";
 import { passwordsIn } from "../password-lines.ts";
 import { passwordsFrom } from "../server/passwords.ts";
 import { VERSION } from "../server/version.ts";
 import { parsePositive, parseWhole } from "./arguments.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { addMigrate } from "./migrate/commands.ts";
-import { withProgress } from "./restore-progress.ts";
-import { describeChecked, describeRestore } from "./restore-report.ts";
-import { readLayout } from "./shards/layout.ts";
 
 interface GlobalOptions extends TlsFlags {
   readonly host: string;
@@ -105,7 +105,8 @@ function addStatus(command: Command): void {
     .description("show the server's role, the primary, the epoch, the replicas and the shards")
     .option("--json", "print JSON")
     .action(async ({ json }: { json?: boolean }) => {
-      const { readStatus, statusText } = await import("./status.ts");
+      const { readStatus } = await import("../client/status.ts");
+      const { statusText } = await import("./status.ts");
       const { readShardsStatus, shardsText } = await import("./shards/status.ts");
       const target = targetOf(command);
       const [status, shards] = [await readStatus(target), await readShardsStatus(target)];
@@ -138,7 +139,7 @@ function addBackup(command: Command): void {
     )
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
-      const { backup, describeBackup } = await import("./backup.ts");
+      const { backup, describeBackup } = await import("../backup/backup.ts");
       const result = await backup({ target: targetOf(command), dir, ...options });
       for (const failure of result.failures ?? []) process.stderr.write(`${failure}\n`);
       print(describeBackup(result));
@@ -201,7 +202,7 @@ function addRestore(command: Command): void {
         ...scope,
       };
       if (flags.check) {
-        const facts = await (await import("./restore.ts")).checkSource(source);
+        const facts = await (await import("../backup/restore.ts")).checkSource(source);
         return print(flags.json ? JSON.stringify(facts) : describeChecked(facts));
       }
       const { progressLine, wantsJsonLines } = await import("@coracle/backup");
@@ -211,8 +212,13 @@ function addRestore(command: Command): void {
         (step) => void process.stderr.write(`${isForCoracle ? progressLine(step) : `progress: ${step}`}\n`),
         async (progress) =>
           dataDir === undefined
-            ? (await import("./restore.ts")).restore({ ...source, progress, target: targetOf(command), replace })
-            : (await import("./restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
+            ? (await import("../backup/restore.ts")).restore({
+                ...source,
+                progress,
+                target: targetOf(command),
+                replace,
+              })
+            : (await import("../backup/restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
       );
       const text = describeRestore(result);
       if (isForCoracle) print(JSON.stringify({ ...result, text }));

@@ -1,24 +1,6 @@
 /** `kvstore status`: shows role, primary, epoch and lag of the server that is asked. */
 import { columns } from "@coracle/base/cli";
-import type { LogStatus } from "@coracle/lease-log";
-import { callOnce, formatReply, type Target } from "../client/client.ts";
-
-/**
- * The reply to STATUS. `pid` is the process id as the server sees it. `staleMs` is null if it is unknown, because JSON
- * has no Infinity.
- */
-export type MemberStatus = Omit<LogStatus, "staleMs"> & {
-  readonly keys: number;
-  /** What the data takes in its file and in memory; a backup is smaller. Absent before 0.3.0. */
-  readonly usedBytes?: number;
-  readonly isImporting?: true;
-  readonly pid: number;
-  readonly staleMs: number | null;
-};
-
-export async function readStatus(target: Target): Promise<MemberStatus> {
-  return JSON.parse(formatReply(await callOnce(target, "STATUS"))) as MemberStatus;
-}
+import type { MemberStatus } from "../client/status.ts";
 
 export function statusText(status: MemberStatus): string {
   const fields: readonly (readonly [string, string | number])[] = [

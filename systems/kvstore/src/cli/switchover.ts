@@ -5,10 +5,10 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { callOnce, type Target } from "../client/client.ts";
+import { readStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
+import { primaryTarget, readLayout } from "../find-shards.ts";
 import { hasSlot, slotOf } from "../shards/slot.ts";
-import { primaryTarget, readLayout } from "./shards/layout.ts";
-import { readStatus } from "./status.ts";
 
 export interface SwitchoverResult {
   readonly from: string;

@@ -13,8 +13,8 @@ import {
 import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
 import { ifFound, resources } from "@coracle/kube";
 import { annotationsToStartEmpty } from "@coracle/lease-log";
-import { readStatus } from "../cli/status.ts";
 import type { Target } from "../client/client.ts";
+import { readStatus } from "../client/status.ts";
 import { messageOf } from "../errors.ts";
 import { RESTORE_ANNOTATION } from "../server/restore-gate.ts";
 import { claimNameOf, findShards, type ShardPods } from "./store-pods.ts";

@@ -7,7 +7,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
 import { memoryLease } from "@coracle/pod";
-import { readStatus } from "../cli/status.ts";
+import { readStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
 import type { FromMember, PeerAddress, ToMember } from "./messages.ts";
 

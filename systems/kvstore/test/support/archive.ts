@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { backupNow, fetchBackup, listBackups, openDestination, startAgent } from "@coracle/backup/archive";
 import { until } from "@coracle/testing";
 import { backupSystemAt } from "../../src/archive/system.ts";
-import { keysIn } from "../../src/cli/snapshot-keys.ts";
+import { keysIn } from "../../src/backup/snapshot-keys.ts";
 import { isCollection, valueIn } from "../../src/store/value.ts";
 import type { ShardedStore } from "./shards.ts";
 

@@ -1,4 +1,6 @@
 /** What the subcommands of `kvstore migrate` do. Results go to stdout, and progress to stderr. */
+
+import { saveSafetyCopy } from "../../backup/replace.ts";
 import type { Target } from "../../client/client.ts";
 import { KvStoreError, unchangedRefusal } from "../../errors.ts";
 import { requestFollower, runAgent } from "../../migration/agent.ts";
@@ -14,7 +16,6 @@ import { admitSource } from "../../migration/same-source.ts";
 import type { Addresses } from "../../migration/sides.ts";
 import { readMigrationStatus } from "../../migration/status.ts";
 import { addressOf } from "../../redis/connection.ts";
-import { saveSafetyCopy } from "../replace.ts";
 import {
   checkLines,
   comparisonLines,

@@ -2,10 +2,10 @@
 
 import { callOnce, followRedirects, type Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
+import { allSettledOrThrow, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "../../find-shards.ts";
 import { itemsOf, OK, type Reply } from "../../reply.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import { slotOf } from "../../shards/slot.ts";
-import { allSettledOrThrow, coverAllSlots, jsonIn, primaryTarget, withAllSlots } from "./layout.ts";
 
 const LAYOUT = ["CLUSTER", "LAYOUT"];
 

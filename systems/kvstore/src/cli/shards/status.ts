@@ -1,10 +1,10 @@
 /** The part of `kvstore status` about shards. */
 
 import { callOnce, type Target } from "../../client/client.ts";
+import { jsonIn, readLayout } from "../../find-shards.ts";
 import type { Layout } from "../../server/cluster/layout.ts";
 import type { ReshardProgress } from "../../shards/types.ts";
 import { tableOf } from "../status.ts";
-import { jsonIn, readLayout } from "./layout.ts";
 
 export interface ShardsStatus {
   readonly layout: Layout;

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Client, callOnce, type Target } from "../client/client.ts";
 import { unlessUnknown, whileFrozen } from "../client/freeze.ts";
 import { KvStoreError } from "../errors.ts";
+import { allSettledOrThrow, jsonIn, primaryTarget, readLayout } from "../find-shards.ts";
 import type { Layout, ShardLayout } from "../server/cluster/layout.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
 import type { ReshardProgress } from "../shards/types.ts";
@@ -21,7 +22,6 @@ import {
   stageRestore,
   unchangedError,
 } from "./replace.ts";
-import { allSettledOrThrow, jsonIn, primaryTarget, readLayout } from "./shards/layout.ts";
 import { planRestore, type RestoreScope, type ShardPlan, shardsToAsk } from "./shards/restore-plan.ts";
 
 export type OwnsKey = (key: Uint8Array) => boolean;

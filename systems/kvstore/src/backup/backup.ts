@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { freeBytesOn } from "@coracle/base/disk";
 import { renameDurably } from "@coracle/base/files";
 import { KvStoreError, systemCode } from "../errors.ts";
+import { readLayout } from "../find-shards.ts";
 import { itemsIn } from "../rdb/content.ts";
 import { dumpOf, type RdbTarget } from "../rdb/writer.ts";
 import type { SlotRanges } from "../shards/slot.ts";
@@ -25,7 +26,6 @@ import { makeRoom, noRoom } from "./backup-room.ts";
 import { checkDumps } from "./from-redis.ts";
 import { findReplica } from "./members.ts";
 import { snapshotOfShards } from "./shards/backup.ts";
-import { readLayout } from "./shards/layout.ts";
 import { keysIn } from "./snapshot-keys.ts";
 import { SnapshotSources } from "./snapshot-sources.ts";
 

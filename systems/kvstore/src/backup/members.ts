@@ -1,8 +1,8 @@
 /** Finds the member to back up when a host name resolves to several members. */
 import { lookup } from "node:dns/promises";
 import type { Target } from "../client/client.ts";
+import { type MemberStatus, readStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
-import { type MemberStatus, readStatus } from "./status.ts";
 
 /** At most this many members behind one name are asked. */
 const MAX_MEMBERS = 100;

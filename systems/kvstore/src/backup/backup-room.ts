@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { formatBytes } from "@coracle/backup";
 import { freeBytesOn } from "@coracle/base/disk";
 import type { Target } from "../client/client.ts";
+import { readStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
+import { primaryTarget, targetAt } from "../find-shards.ts";
 import type { Layout } from "../server/cluster/layout.ts";
 import { EXPENDABLE, hasKeys, listBackups, removeAbandoned, removeBackup } from "./backup-file.ts";
 import type { BackupOptions } from "./backup-options.ts";
 import { replicaAmong } from "./members.ts";
-import { primaryTarget, targetAt } from "./shards/layout.ts";
 import type { SnapshotSources } from "./snapshot-sources.ts";
-import { readStatus } from "./status.ts";
 
 /** For what is written between the measurement and the backup, and for the file system's own records. */
 const GROWTH_FACTOR = 1.01;

@@ -1,9 +1,9 @@
 /** Asks members for the snapshots of one backup, and remembers which of them have failed, so that others are tried. */
 import { Client, chunksFrom, formatReply, type Target } from "../client/client.ts";
+import type { MemberStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
 import { type Reply, SimpleString } from "../reply.ts";
 import type { Snapshot } from "./backup-options.ts";
-import type { MemberStatus } from "./status.ts";
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 

@@ -1,12 +1,12 @@
 /** Finds the shards of a kvstore through any of its members. */
 import { setTimeout as delay } from "node:timers/promises";
-import { followRedirects, formatReply, type Target } from "../../client/client.ts";
-import { KvStoreError } from "../../errors.ts";
-import { layoutAt } from "../../read-layout.ts";
-import type { Reply } from "../../reply.ts";
-import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
-import { SLOTS, type SlotRanges } from "../../shards/slot.ts";
-import type { ShardMember } from "../../shards/topology.ts";
+import { followRedirects, formatReply, type Target } from "./client/client.ts";
+import { KvStoreError } from "./errors.ts";
+import { layoutAt } from "./read-layout.ts";
+import type { Reply } from "./reply.ts";
+import type { Layout, ShardLayout } from "./server/cluster/layout.ts";
+import { SLOTS, type SlotRanges } from "./shards/slot.ts";
+import type { ShardMember } from "./shards/topology.ts";
 
 export const jsonIn = <T>(reply: Reply | undefined): T => JSON.parse(formatReply(reply ?? null)) as T;
 

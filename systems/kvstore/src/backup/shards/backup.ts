@@ -8,6 +8,7 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Target } from "../../client/client.ts";
 import { KvStoreError, messageOf } from "../../errors.ts";
+import { allSettledOrThrow, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "../../find-shards.ts";
 import type { SnapshotRows } from "../../rdb/content.ts";
 import type { ShardLayout } from "../../server/cluster/layout.ts";
 import { SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
@@ -17,7 +18,6 @@ import type { BackupOptions, Snapshot } from "../backup-options.ts";
 import { replicaAmong } from "../members.ts";
 import { keysIn } from "../snapshot-keys.ts";
 import type { SnapshotSources } from "../snapshot-sources.ts";
-import { allSettledOrThrow, coverAllSlots, primaryTarget, targetAt, withAllSlots } from "./layout.ts";
 import { mergeCopies, type ShardCopy, summarizeSnapshot } from "./merge.ts";
 
 /** Slots count as missing once so many attempts in a row have not found them. A slot handover is over sooner. */

@@ -5,10 +5,10 @@
  * nowhere else, so its slots are found by a census: they are those that no shard owns while all are paused.
  */
 import { KvStoreError, unchangedRefusal } from "../../errors.ts";
+import { coverAllSlots } from "../../find-shards.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
 import type { LostSlots } from "../../shards/types.ts";
-import { coverAllSlots } from "./layout.ts";
 
 export interface RestoreScope {
   /** Restore only this shard. The others keep their keys. */

@@ -1,6 +1,7 @@
 /** `kvstore restore`: checks a backup or dumps of Redis, loads them into a running store, and reads them back. */
 import { type Client, countKeys, followRedirects, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
+import { allSettledOrThrow, readLayout } from "../find-shards.ts";
 import { PROBE_KEY } from "../server/restore-gate.ts";
 import { countSlots, SLOTS } from "../shards/slot.ts";
 import { checkBackup, findBackup, newestWithKeys } from "./backup-file.ts";
@@ -14,7 +15,6 @@ import { evictionRisks, missingSlotsRisks, refuseRisks } from "./restore-risks.t
 import { countKeysOf, type PausedShard, replaceInShards, resumeWriters, withMovesPaused } from "./restore-shards.ts";
 import { backupSource, dumpsSource, type RestoreSource, type SourceFacts } from "./restore-source.ts";
 import { onceAvailable } from "./restore-wait.ts";
-import { allSettledOrThrow, readLayout } from "./shards/layout.ts";
 import type { RestoreScope } from "./shards/restore-plan.ts";
 
 export interface RestoreOptions extends DumpSource, RestoreScope {
