@@ -2,6 +2,7 @@
 import { fixed, table } from "../harness/report.ts";
 import { type Entry, ofType } from "./journal.ts";
 import { formatAmount, RESOURCES, type Resource } from "./resources.ts";
+import { describeScaling, faultsOfScaling } from "./scaling.ts";
 import type { System } from "./system.ts";
 import { groupBy, isFault, judge, type Law, type Verdict } from "./verdict.ts";
 
@@ -38,7 +39,11 @@ export const faultsOf = (system: System, entries: readonly Entry[]): string[] =>
     .map(
       ({ resource, member, finding, peak }) => `${member}, ${resource}: ${finding} (${formatAmount(resource, peak)}).`,
     ),
+  ...faultsOfScaling(ofType(entries, "measurement")),
 ];
+
+export const describeFaults = (faults: readonly string[]): string =>
+  faults.length > 0 ? `**Failed.**\n\n${faults.map((fault) => `- ${fault}`).join("\n")}` : "**No fault was found.**";
 
 /** The paragraphs of a run's page. `drawing` is the name of its picture. */
 export function describeRun(system: System, entries: readonly Entry[], drawing: string): string[] {
@@ -57,9 +62,10 @@ export function describeRun(system: System, entries: readonly Entry[], drawing: 
   const head = ["resource", "of", "may grow with", "peak", "limit", "verdict", "a day", "full on day"];
   return [
     summary.join(" ").trim(),
-    faults.length > 0 ? `**Failed.**\n\n${faults.map((fault) => `- ${fault}`).join("\n")}` : "**No fault was found.**",
+    describeFaults(faults),
     `![The resources of ${system.name} over time](${drawing})`,
     table(head, findingsOf(system, entries).map(rowOf)),
+    ...describeScaling(system, ofType(entries, "measurement")),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** All that a run observes. It is written as it happens, one line each, so a run can be judged however it ends. */
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { Resource } from "./resources.ts";
+import type { Measurement } from "./scaling.ts";
 
 export interface Moment {
   readonly seconds: number;
@@ -21,6 +22,7 @@ export interface Reading {
 type Event =
   | ({ readonly type: "sample" } & Reading)
   | { readonly type: "operation"; readonly name: string; readonly wasInterrupted: boolean; readonly took: number }
+  | ({ readonly type: "measurement" } & Measurement)
   | { readonly type: "failure"; readonly text: string }
   | { readonly type: "cost"; readonly cpuSeconds: number }
   | { readonly type: "end" };
@@ -49,7 +51,7 @@ export class Journal {
     const entry = { seconds: this.seconds, height: this.height, ...event };
     this.entries.push(entry);
     appendFileSync(this.#file, `${JSON.stringify(entry)}\n`);
-    if (event.type === "operation" || event.type === "failure") console.error(JSON.stringify(entry));
+    if (["operation", "measurement", "failure"].includes(event.type)) console.error(JSON.stringify(entry));
   }
 }
 

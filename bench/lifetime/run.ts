@@ -13,6 +13,8 @@ import type { Observer } from "./members.ts";
 import { OPERATIONS, type Operation, restoreFromArchive } from "./operations.ts";
 import { planRounds } from "./plan.ts";
 import { sample } from "./sample.ts";
+import { FACTOR } from "./scaling.ts";
+import { measure, measuredSteps, setPace } from "./sizes.ts";
 import type { System } from "./system.ts";
 
 export interface RunOptions {
@@ -29,7 +31,7 @@ export interface RunOptions {
   readonly signal: AbortSignal;
 }
 
-const TIMEOUT_MS = 600_000;
+const TIMEOUT_MS = 1_200_000;
 const SAMPLES = 400;
 const MIN_SAMPLE_MS = 2000;
 const MAX_SAMPLE_MS = 10_000;
@@ -129,12 +131,40 @@ async function operate(
     await checkData(installation);
     journal.add({ type: "cost", cpuSeconds: cluster.cpuSeconds() });
   };
+  // Growing a chain a second time would take as long as its lifetime, so it is measured at two sizes on the way.
+  const comparesSizes = workload.height !== undefined && !options.only;
+  const first = comparesSizes ? 1 / FACTOR : 0;
+  if (comparesSizes) {
+    await reach(first);
+    await measureChain(installation, journal, onFailure);
+    await setPace(installation, "fast");
+  }
   for (const [at, { operation, isInterrupted }] of plan.entries()) {
-    await reach((at + 1) / (plan.length + 1));
+    await reach(first + ((1 - first) * (at + 1)) / (plan.length + 1));
     await perform(operation, isInterrupted ? random.fork() : undefined);
   }
   await reach(1);
-  if (system.liveMegabytes && !options.only)
+  if (comparesSizes) await measureChain(installation, journal, onFailure);
+  else if (system.liveMegabytes && !options.only)
     await perform({ name: "restore from the archive", run: restoreFromArchive });
   else await checkData(installation);
+}
+
+/** Leaves the chain at its usual pace, at which blocks add little to the CPU time of an operation. */
+async function measureChain(installation: Installation, journal: Journal, onFailure: Observer["onFailure"]) {
+  const { cluster, betweenSteps } = installation;
+  journal.add({ type: "cost", cpuSeconds: cluster.cpuSeconds() });
+  await betweenSteps(async () => {
+    await setPace(installation, "usual");
+    const size = journal.height;
+    for (const step of measuredSteps(installation)) {
+      await measure(installation, step).then(
+        (cost) => journal.add({ type: "measurement", name: step.name, size, cost }),
+        (error: unknown) => onFailure(`Failed to ${step.name}: ${messageOf(error)}`),
+      );
+      cluster.signal.throwIfAborted();
+    }
+  });
+  await checkData(installation);
+  journal.add({ type: "cost", cpuSeconds: cluster.cpuSeconds() });
 }

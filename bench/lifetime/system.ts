@@ -19,6 +19,9 @@ export interface Workload {
   mark?(): Promise<() => Promise<boolean>>;
 }
 
+/** How often a chain makes blocks: as with its manifests, or as in the rest of a run. */
+export type Pace = "usual" | "fast";
+
 export interface System {
   readonly name: string;
   readonly namespace: string;
@@ -28,6 +31,8 @@ export interface System {
   manifests(cluster: Cluster): Promise<Manifest[]> | Manifest[];
   readonly agentSettings: Variables;
   connect(cluster: Cluster): Promise<Workload>;
+  /** Of a chain that makes blocks by itself. It may restart pods: it is called only next to a restore, which does too. */
+  setPace?(cluster: Cluster, pace: Pace): Promise<void>;
   /** The pause between two steps of the workload. */
   readonly stepMs: number;
   /** The pod that is restarted, killed and given new disks. The others live on, so that nothing hides their leaks. */

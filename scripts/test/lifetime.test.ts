@@ -1,7 +1,7 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { planRounds } from "../../bench/lifetime/plan.ts";
-import { faultOfCosts } from "../../bench/lifetime/scaling.ts";
+import { describeScaling, faultOfCosts, faultsOfScaling } from "../../bench/lifetime/scaling.ts";
 import { judge, type Law } from "../../bench/lifetime/verdict.ts";
 
 const SECONDS = 3600;
@@ -103,6 +103,23 @@ describe("an operation on ten times the data", () => {
     [{ peakBytes: 1001 }, "more memory"],
   ])("fails with %o", (change, fault) => {
     expect(faultOfCosts(small, { ...small, ...change })).toContain(fault);
+  });
+
+  const measured = (size: number) => [
+    { name: "restore", size: 1000, cost: small },
+    { name: "scrub", size: 1000, cost: small },
+    { name: "restore", size, cost: { ...small, cpuSeconds: 12 * small.cpuSeconds } },
+  ];
+
+  it("is judged by the sizes that a chain has really had", () => {
+    expect(faultsOfScaling(measured(10_000))).toEqual([]);
+    expect(faultsOfScaling(measured(6000))).toEqual(["To restore takes 12 times the CPU time for 6 times the data."]);
+  });
+
+  it("has an empty cell for a size at which it was not measured", () => {
+    const [, table] = describeScaling({ name: "mezo" }, measured(10_000));
+    expect(table).toContain("| seconds, 1,000 blocks | seconds, 10,000 blocks |");
+    expect(table).toContain("| scrub | 2.0 |  | 1.0 |  |");
   });
 });
 

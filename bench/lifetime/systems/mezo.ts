@@ -6,9 +6,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { resources } from "@coracle/kube";
 import { type DevelopmentAccount, mnemonicAccounts } from "../../../packages/evm/dist/index.js";
-import { type Cluster, serviceAddress, settle } from "../cluster.ts";
+import { type Cluster, serviceAddress } from "../cluster.ts";
 import { adjust, type Manifest, parseManifests, readKustomization, readManifests } from "../manifests.ts";
-import type { System } from "../system.ts";
+import type { Pace, System } from "../system.ts";
 import { CHAIN_AGENT, CHAIN_LAWS, PAYMENT_MS, paymentWorkload } from "./chain.ts";
 
 const [VALIDATOR, FOLLOWER, SPARE] = ["mezo-node-0", "mezo-node-1", "mezo-node-2"];
@@ -21,7 +21,8 @@ const FOLLOWER_SETTINGS = {
   MEZOD_PRUNING: "default",
   MEZOD_MIN_RETAIN_BLOCKS: "5000",
   MEZOD_STATESYNC_ENABLE: "true",
-  MEZOD_STATESYNC_DISCOVERY_TIME: "3s",
+  // On a busy machine, a node that gave up sooner would execute all blocks instead.
+  MEZOD_STATESYNC_DISCOVERY_TIME: "120s",
 };
 
 const testnetDir = ({ home }: Cluster): string => join(home, "testnet");
@@ -37,16 +38,11 @@ function follower(cluster: Cluster, name: string, replicas: number): Manifest[] 
   return [{ apiVersion: "v1", kind: "Secret", metadata: { name: `${name}-keystore` }, stringData }, ...manifests];
 }
 
-async function setPause(cluster: Cluster, value: string): Promise<void> {
+async function setPace({ kube, namespace }: Cluster, pace: Pace): Promise<void> {
+  const value = pace === "fast" ? SHORT_PAUSE : `${BLOCK_SECONDS}s`;
   const containers = [{ name: "mezo-node", env: [{ name: PAUSE_VARIABLE, value }] }];
-  const options = { namespace: cluster.namespace, type: "strategic" } as const;
-  await cluster.kube.patch(
-    resources.statefulSets,
-    VALIDATOR,
-    { spec: { template: { spec: { containers } } } },
-    options,
-  );
-  await settle(cluster);
+  const patch = { spec: { template: { spec: { containers } } } };
+  await kube.patch(resources.statefulSets, VALIDATOR, patch, { namespace, type: "strategic" });
 }
 
 export const mezo: System = {
@@ -66,21 +62,13 @@ export const mezo: System = {
   agentSettings: CHAIN_AGENT,
   async connect(cluster) {
     const mnemonic = readFileSync(join(testnetDir(cluster), "mezo-faucet/mnemonic.txt"), "utf8").trim();
-    const workload = await paymentWorkload(cluster, {
+    return paymentWorkload(cluster, {
       payer: (await mnemonicAccounts(mnemonic, 1))[0] as DevelopmentAccount,
       url: `http://${await serviceAddress(cluster, VALIDATOR)}:8545`,
       pods: { [`${VALIDATOR}-0`]: 8545, [`${FOLLOWER}-0`]: 8545 },
     });
-    return {
-      ...workload,
-      // The chain then keeps about its size.
-      async growTo(blocks) {
-        await setPause(cluster, SHORT_PAUSE);
-        await workload.growTo(blocks);
-        await setPause(cluster, "1s");
-      },
-    };
   },
+  setPace,
   stepMs: PAYMENT_MS,
   victim: `${FOLLOWER}-0`,
   scaled: SPARE,
