@@ -24,51 +24,90 @@ export async function beginComparison(
   const cutoff = now() + EXPIRY_MARGIN_MS;
   return async () => {
     const expiringHashes = new Set<string>();
-    const expected = await digest(content(), cutoff, expiringHashes);
-    const found = await digest(keysIn(chunksFrom(client)), cutoff, expiringHashes);
-    if (expected.sum === found.sum) return found.count;
+    const [expected, found] = [new RowDigest(cutoff, expiringHashes), new RowDigest(cutoff, expiringHashes)];
+    // Both are read side by side, since the store ends a snapshot that stays unread for minutes.
+    const backup = content()[Symbol.asyncIterator]();
+    const readBackupPast = async (rowCount: number): Promise<void> => {
+      while (expected.rowCount <= rowCount) {
+        const next = await backup.next();
+        if (next.done) return;
+        expected.add(next.value);
+      }
+    };
+    try {
+      for await (const part of keysIn(chunksFrom(client))) {
+        await readBackupPast(found.rowCount + rowsIn(part).length);
+        found.add(part);
+      }
+      await readBackupPast(Number.POSITIVE_INFINITY);
+    } finally {
+      await backup.return?.();
+    }
+    if (expected.sum() === found.sum()) return found.keyCount;
     throw new KvStoreError(
       "refused",
-      `Restored ${expected.count} keys, but ${found.count} were read back, or some differ. Is another client writing?`,
+      `Restored ${expected.keyCount} keys, but ${found.keyCount} were read back, or some differ. Is another client writing?`,
     );
   };
 }
 
+const rowsIn = (part: SnapshotRows): readonly Row[] => ("rows" in part ? part.rows : "parts" in part ? part.parts : []);
+
 /**
- * Hashes the rows, which always arrive in key order, except those that expire before `cutoff`. The call for the backup
- * fills `expiringHashes`, so that the call for the live data skips the same hashes even if their field is gone by then.
+ * Hashes the rows, which always arrive in key order, except those that expire before `cutoff`. The backup's digest must
+ * see each key first: it fills `expiringHashes`, so that the store's skips the same hashes even if their field is gone.
  */
-async function digest(
-  content: AsyncIterable<SnapshotRows>,
-  cutoff: number,
-  expiringHashes: Set<string>,
-): Promise<{ sum: string; count: number }> {
-  const changesSoon = (database: number, { key, stored }: Row): boolean => {
-    const isDue = (firstExpiryIn(stored) ?? Number.POSITIVE_INFINITY) <= cutoff;
-    const id = (): string => `${database}:${key.toString("latin1")}`;
-    if (isDue && hasFieldTimes(stored)) expiringHashes.add(id());
-    return isDue || (expiringHashes.size > 0 && expiringHashes.has(id()));
-  };
-  const hash = createHash("sha256");
-  const skippedCollectionIds = new Set<number>();
-  const strings = new StringDigests();
-  let count = 0;
-  for await (const part of content) {
-    if ("header" in part) continue;
-    const isKeys = "rows" in part;
-    for (const { key, stored } of isKeys ? part.rows : part.parts) {
-      // Leave out users and function libraries, which may be those from before the restore.
-      const isLeftOut = isKeys
-        ? changesSoon(part.database, { key, stored })
-        : skippedCollectionIds.has(collectionIdOf(key)) || isMetadataKey(key);
-      if (isLeftOut) skippedCollectionIds.add(collectionIdIn(stored) ?? -1);
-      else if (!(isKeys ? strings.addKey(part.database, { key, stored }) : strings.addPart({ key, stored })))
-        hash
-          .update(`${isKeys ? part.database : ""}:${key.length}:${stored.length}:`)
-          .update(key)
-          .update(stored);
-      if (isKeys && !isLeftOut) count++;
-    }
+class RowDigest {
+  /** Neither counts what is left out. */
+  keyCount = 0;
+  rowCount = 0;
+  readonly #cutoff: number;
+  readonly #expiringHashes: Set<string>;
+  readonly #hash = createHash("sha256");
+  readonly #skippedCollectionIds = new Set<number>();
+  readonly #strings = new StringDigests();
+
+  constructor(cutoff: number, expiringHashes: Set<string>) {
+    this.#cutoff = cutoff;
+    this.#expiringHashes = expiringHashes;
   }
-  return { sum: hash.update(String(strings.sum)).digest("hex"), count };
+
+  add(part: SnapshotRows): void {
+    for (const row of rowsIn(part))
+      if ("rows" in part) this.#addKey(part.database, row);
+      else this.#addPart(row);
+  }
+
+  /** Call this once, at the end. */
+  sum(): string {
+    return this.#hash.update(String(this.#strings.sum)).digest("hex");
+  }
+
+  #addKey(database: number, row: Row): void {
+    if (this.#changesSoon(database, row)) {
+      this.#skippedCollectionIds.add(collectionIdIn(row.stored) ?? -1);
+      return;
+    }
+    this.keyCount++;
+    this.rowCount++;
+    if (!this.#strings.addKey(database, row)) this.#update(String(database), row);
+  }
+
+  #addPart(row: Row): void {
+    // Users and function libraries may be those from before the restore.
+    if (this.#skippedCollectionIds.has(collectionIdOf(row.key)) || isMetadataKey(row.key)) return;
+    this.rowCount++;
+    if (!this.#strings.addPart(row)) this.#update("", row);
+  }
+
+  #update(database: string, { key, stored }: Row): void {
+    this.#hash.update(`${database}:${key.length}:${stored.length}:`).update(key).update(stored);
+  }
+
+  #changesSoon(database: number, { key, stored }: Row): boolean {
+    const isDue = (firstExpiryIn(stored) ?? Number.POSITIVE_INFINITY) <= this.#cutoff;
+    const id = (): string => `${database}:${key.toString("latin1")}`;
+    if (isDue && hasFieldTimes(stored)) this.#expiringHashes.add(id());
+    return isDue || (this.#expiringHashes.size > 0 && this.#expiringHashes.has(id()));
+  }
 }
