@@ -4,6 +4,7 @@ import { readAhead } from "@coracle/base/lmdb";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { type LmdbFile, openLmdb } from "../src/store/lmdb-file.ts";
+import { meanRowBytesOf } from "../src/store/pages.ts";
 import { ReadAhead } from "../src/store/read-ahead.ts";
 
 const dir = tempDir(beforeEach, afterEach);
@@ -44,6 +45,16 @@ it("reading ahead takes the key's whole value, and goes on only within its budge
     expect([499, 500, 501].map((number) => hundredsOfKb(number, 0))).toEqual([0, 6, 0]);
     expect(hundredsOfKb(0, 200_000)).toBe(2);
     expect(readAhead(dir, "unknown", keyOf(0), 200_000)).toBe(0);
+  }));
+
+it("rows are read ahead before they are removed in bulk, unless they are long", () =>
+  withFile(({ tables: [filled, empty] }) => {
+    const load = vi.fn();
+    const ahead = new ReadAhead(load);
+    for (const rowBytes of [meanRowBytesOf(filled.data), meanRowBytesOf(empty.data), 20_000])
+      ahead.loadRows(keyOf(0), 900, rowBytes);
+    expect(load).toHaveBeenCalledTimes(1);
+    expect(load.mock.calls[0]?.[1]).toBeGreaterThan(899 * 1100 + 600_000);
   }));
 
 it.each([

@@ -6,6 +6,7 @@ import { corrupt } from "./damage.ts";
 import { expiringKeyIn } from "./expiry-index.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES, type RangeQuery, type Row } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
+import { meanRowBytesOf } from "./pages.ts";
 import type { ReadAhead } from "./read-ahead.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
 import { CHECKSUM_BYTES, checksum, verifyChecksum, withChecksum } from "./row-checksum.ts";
@@ -51,6 +52,8 @@ export interface RowTable {
   /** Entries of the expiry index. They have no checksum, so each is compared with its row. */
   expiring(query: RangeQuery, view?: View): Iterable<ExpiringKey>;
   put(key: Uint8Array, stored: Uint8Array): void;
+  /** Brings about the first `count` rows into the page cache, before they are removed. */
+  cacheFirst(count: number): void;
 }
 
 /** What the tables of one file share. */
@@ -136,6 +139,7 @@ export function rowTableOf(
       }
     },
     put: putterOf(data),
+    cacheFirst: (count) => readAhead.loadRows(FIRST_KEY, count, meanRowBytesOf(data)),
   };
 }
 

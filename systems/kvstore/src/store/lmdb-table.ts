@@ -122,6 +122,7 @@ export class LmdbTable implements LowerLayer {
 
   /** Removes about `limit` rows of content that nobody reads any more. */
   sweep(limit: number): void {
+    this.#content.cacheFirst(limit);
     for (const table of [this.#content.data, this.#content.expiries])
       for (const key of [...table.getKeys({ start: EMPTY, limit })]) this.#removeFrom(table, key);
   }

@@ -8,6 +8,7 @@ interface PageCounts {
 }
 
 interface FileStats extends PageCounts {
+  readonly entryCount: number;
   readonly pageSize: number;
   readonly lastPageNumber: number;
   /** The table of tables. */
@@ -35,6 +36,12 @@ const MIN_WORTHWHILE_BYTES = 256 * 1024 * 1024;
 
 export const isCompactionWorthwhile = (use: FileUse): boolean =>
   use.reusableBytes >= Math.max(MIN_WORTHWHILE_BYTES, usedBytesOf(use));
+
+/** The bytes of the file that a row of the table takes; 0 if it has none. */
+export function meanRowBytesOf(table: Pick<Database, "getStats">): number {
+  const stats = table.getStats() as FileStats;
+  return (pagesOf(stats) * stats.pageSize) / Math.max(1, stats.entryCount);
+}
 
 /** `tables` must be all tables of the file. */
 export function useOf(tables: readonly Pick<Database, "getStats">[]): FileUse {

@@ -57,6 +57,11 @@ export class ReadAhead {
     };
   }
 
+  /** For a bulk removal, which touches a page of each row. So long rows are not worth reading. */
+  loadRows(key: Uint8Array, count: number, meanRowBytes: number): void {
+    if (meanRowBytes > 0 && meanRowBytes < LONG_ROW_BYTES) this.#load(key, count * meanRowBytes);
+  }
+
   #loadIfCold(key: Uint8Array, budgetBytes: number): void {
     if (this.#readsLeft === 0) return;
     this.#readsLeft--;
