@@ -1,8 +1,11 @@
-/** The thread that writes to LMDB gives way to the one that serves clients, except after a long write. */
+/** The thread that writes to LMDB gives way to the one that serves clients, except after a long write or a replay. */
 import { readdirSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
+import { encodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
+import { storedValue } from "../src/store/value.ts";
 import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -35,6 +38,16 @@ it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
     now.mockReturnValue(performance.now() + 31_000);
     await write("set", "b", "1");
     expect([hasLowThread(), solo.store.written.size]).toEqual([true, 17_002]);
+  },
+);
+
+it.skipIf(process.platform !== "linux" || getPriority() >= 10)(
+  "a member that replays old entries saves its progress unasked, at normal priority",
+  async () => {
+    await using solo = await startSolo();
+    await solo.log.propose(encodeEntry(Date.now() - 60_000, [operation("put", "a", storedValue(Buffer.from("1")))]));
+    await until(() => solo.store.written.size === 1, "the data file to have the entry");
+    expect(hasLowThread()).toBe(false);
   },
 );
 

@@ -46,6 +46,11 @@ const WRITE_DELAY_MS = 500;
 const SPILL_BYTES = 96 * 1024 * 1024;
 /** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
 const MANY_CHANGES = 16_384;
+/**
+ * A member that applies older entries is catching up. That keeps this thread busy, and a writer that gave way to it
+ * would save little of the progress.
+ */
+const CATCHING_UP_MS = 10_000;
 
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a transaction here`);
 
@@ -307,6 +312,7 @@ export class LmdbStore implements Store {
     if (prepared?.space.commitTo(this.#space)) return this.#replay(prepared);
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
+    if (Date.now() - decoded.timeMs > CATCHING_UP_MS) this.#writer.raisePriority();
     if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.setTime(this.#timeMs);
     this.#space.savepoint.reportsWrites = this.isListening();
