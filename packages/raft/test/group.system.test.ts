@@ -144,6 +144,19 @@ describe("snapshots", () => {
     expect(three.get(away).machine.members.map(({ id }) => id)).toEqual([1, 2, 3].map(idOf));
   });
 
+  it("go to an empty member, although the tail of the log is long enough for all entries", async () => {
+    const sent: string[] = [];
+    const one = await open(1, { limits: { snapshotEntries: 20 }, metrics: { snapshotSent: (to) => sent.push(to) } });
+    const { raft } = one.get(await one.leader());
+    await fill(one, 1, 20, 100);
+    await until(() => raft.status().firstIndex > 1, "a compacted log");
+    await one.start(2);
+    await raft.changeMembers({ kind: "add-learner", member: await one.describe(2) });
+    await until(() => sent.includes(idOf(2)), "a snapshot for the new member");
+    await converged(one);
+    expect([raft.status().firstIndex, one.get(2).machine.list.length]).toEqual([2, 20]);
+  });
+
   it("resume where a transfer broke off", async () => {
     const sent: number[] = [];
     const three = await open(3, {

@@ -135,7 +135,8 @@ export class Snapshotter {
   /** Without a tail, an entry must leave the log, so nothing is kept for a reader either. */
   #lastDropped(index: number, retainEntries: number): number {
     const { snapshotBytes, catchUpEntries, catchUpBytes } = this.#settings.limits;
-    const beforeTail = this.#tailBefore(index, retainEntries, snapshotBytes);
+    // The first entry is never part of the tail. So an empty member gets the snapshot, not all that went into it.
+    const beforeTail = Math.max(Math.min(1, index), this.#tailBefore(index, retainEntries, snapshotBytes));
     const { neededAfter } = this.#reader;
     if (retainEntries === 0 || neededAfter >= beforeTail) return beforeTail;
     return neededAfter >= this.#tailBefore(index, catchUpEntries, catchUpBytes) ? neededAfter : beforeTail;
