@@ -91,6 +91,8 @@ export interface DataGuard {
   problem(): IntegrityProblem | undefined;
   /** On the primary: those of its last comparison. */
   digests(): readonly MemberDigest[];
+  /** How much has arrived of the last snapshot that this process was sent. */
+  copiedBytes(): number | undefined;
   /** Ends a waiting `open`, and unlocks the folder. Stop the log first. */
   stop(): Promise<void>;
 }

@@ -47,6 +47,7 @@ class Guard implements DataGuard {
   #hasAskedForRestart = false;
   #hasMadeRoom = false;
   #lastIgnoredFile: string | undefined;
+  #lastCopy: { readonly bytes: number } | undefined;
 
   constructor(options: DataGuardOptions, quarantine: Quarantine, unlock: () => Promise<void>) {
     this.#options = options;
@@ -115,6 +116,9 @@ class Guard implements DataGuard {
       dir: this.#options.dir,
       skipEntry: this.#options.skipEntry,
       onDamage: (damage) => this.onDamage(damage),
+      onCopy: (received) => {
+        this.#lastCopy = received;
+      },
       makeRoom: () => this.#makeRoom(),
       restart: (reason) => this.#restart(reason),
       onRepairGranted: () => {
@@ -156,6 +160,10 @@ class Guard implements DataGuard {
 
   digests(): readonly MemberDigest[] {
     return this.#log?.integrity.comparison.digests ?? [];
+  }
+
+  copiedBytes(): number | undefined {
+    return this.#lastCopy?.bytes;
   }
 
   async stop(): Promise<void> {

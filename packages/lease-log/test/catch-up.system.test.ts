@@ -1,4 +1,5 @@
 /** A member that catches up goes on answering, and an empty one takes the cheaper way. */
+import { Readable } from "node:stream";
 import { readerStats } from "@coracle/base/readers";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
@@ -100,4 +101,29 @@ it("a snapshot for a replica that is gone before the first chunk is released, an
   const endpoint = { stream: () => Promise.reject(new RangeError("there is no connection")) };
   expect(await exchange.send(endpoint as never, "b", 1)).toBe(false);
   expect([close.mock.calls.length, unpin.mock.calls.length, readerStats().open]).toEqual([1, 1, 0]);
+});
+
+it("a replica tells how much of a snapshot has arrived", async () => {
+  const [onCopy, seen] = [vi.fn(), [] as number[]];
+  const at = { epoch: 1, index: 1 };
+  const restore = async (_: unknown, chunks: AsyncIterable<Uint8Array>) => {
+    for await (const _chunk of chunks) seen.push(onCopy.mock.calls[0]?.[0].bytes);
+  };
+  const settings = resolveSettings({
+    mode: "sync",
+    arbiter: {},
+    stateMachine: { restore, applied: () => at },
+  } as never);
+  const hooks = { prepareToInstall: async () => true, withoutFlushes: (task: () => void) => task(), installed() {} };
+  const exchange = new SnapshotExchange(
+    { ...settings, guard: { onCopy } as never },
+    { reset() {} } as never,
+    hooks as never,
+  );
+  await exchange.receive(
+    "a",
+    Buffer.from(JSON.stringify({ epoch: 1, at })),
+    Readable.from([bytes("abc"), bytes("de")]),
+  );
+  expect(seen).toEqual([3, 5]);
 });

@@ -229,7 +229,10 @@ export const commands: readonly CommandDefinition[] = [
       { flags: "--force", description: "go on although something is lost; the old volume is then retained" },
       ...keepOptions,
       { flags: "--yes", description: "do not ask" },
-      { flags: "--timeout <seconds>", description: "how long to wait for the member to catch up (default 600)" },
+      {
+        flags: "--timeout <seconds>",
+        description: "how long to wait for the member, unless it reports that its copy grows (default 600)",
+      },
     ],
     examples: ["coracle replace-disk kvstore kvstore-1", "coracle replace-disk whitewater whitewater-2 --dry-run"],
     json: true,

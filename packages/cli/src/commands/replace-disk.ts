@@ -11,6 +11,7 @@ import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
+import { copiedBytesOf, whileCopying } from "../integrity/copying.ts";
 import { findLosses, lossesText } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes } from "../losses/retain.ts";
@@ -108,12 +109,17 @@ async function replace(
   await renewed();
   const module = await backupModuleOf(deployment.system);
   await module?.fillDisk?.(context, { pod: nameOf(pod), parent: await scratchFolder(home) });
-  await wait(`${nameOf(pod)} to catch up`, async () => {
+  const hasCaughtUp = async (): Promise<boolean> => {
     const current = await kube.get(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
     if (current === undefined || current.metadata?.uid === pod.metadata?.uid) return false;
     if (!isPodReady(current)) await acceptLoss(deployment, current);
     return isPodReady(current);
-  });
+  };
+  const [member] = dataPodsOf(deployment.system.integrity, [pod]);
+  await whileCopying(
+    () => copiedBytesOf(kube, member),
+    () => wait(`${nameOf(pod)} to catch up`, hasCaughtUp),
+  );
 }
 
 /** No peer brings back what only this member had. `check` lets that go only with --force, or after it was saved. */

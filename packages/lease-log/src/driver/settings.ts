@@ -26,6 +26,8 @@ export interface GuardHooks {
   readonly skipEntry: string | undefined;
   onDamage(damage: Damage): void;
   onRepairGranted(): void;
+  /** A snapshot begins to arrive. `received` is kept up to date. */
+  onCopy(received: { readonly bytes: number }): void;
   onTick(disk: { readonly isWhole: boolean; readonly isFull: boolean }): void;
   makeRoom(): void;
   restart(reason: string): void;

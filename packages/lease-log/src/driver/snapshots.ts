@@ -141,6 +141,7 @@ export class SnapshotExchange {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
     const counter = { bytes: 0 };
+    this.#settings.guard?.onCopy(counter);
     try {
       await this.#resetLog(EMPTY_LOG_POSITION);
       await stateMachine.restore(at, countingBytes(chunks, counter));

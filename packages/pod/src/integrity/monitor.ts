@@ -76,6 +76,7 @@ class Monitor implements IntegrityMonitor {
       problem: source.problem(),
       warnings: source.warnings?.(),
       election: source.election?.(),
+      copiedBytes: source.copiedBytes?.(),
       progress: this.#progress,
       lastCheck: this.#lastCheck,
       intactAgoMs: this.#intactAt === undefined ? undefined : Math.round(performance.now() - this.#intactAt),

@@ -26,6 +26,8 @@ export interface IntegritySource {
   warnings?(): readonly string[];
   /** See `IntegrityReport.election`. Must be cheap. */
   election?(): ElectionReport | undefined;
+  /** See `IntegrityReport.copiedBytes`. Must be cheap. */
+  copiedBytes?(): number | undefined;
   /**
    * A leader's: those of all members from its last comparison. A chain's member: its own, at its newest final heights.
    * Must be cheap.
