@@ -80,9 +80,13 @@ async function judgeLifetime(system: System) {
   return { faults: faultsOf(system, entries), paragraphs: describeRun(system, entries, drawing) };
 }
 
+async function judgeSizes({ forSizes, ...system }: System) {
+  const { faults, paragraphs } = await compareSizes({ ...system, ...forSizes }, options.size, { checkout, signal });
+  return { faults, paragraphs: forSizes ? [...paragraphs, forSizes.note] : paragraphs };
+}
+
 await benchmark(async () => {
-  const outcome = options.size ? compareSizes(chosen, options.size, { checkout, signal }) : judgeLifetime(chosen);
-  const { faults, paragraphs } = await outcome;
+  const { faults, paragraphs } = await (options.size ? judgeSizes(chosen) : judgeLifetime(chosen));
   if (faults.length > 0) process.exitCode = 1;
   return paragraphs;
 }, suffix);

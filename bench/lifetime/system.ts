@@ -49,6 +49,8 @@ export interface System {
   /** The program and arguments with which a member at this address is copied, without Kubernetes. */
   ownBackup?(address: string, dir: string): [program: string, ...args: string[]];
   readonly canCompact?: boolean;
+  /** Other users for a run with `--size`, and what its page says of them. */
+  readonly forSizes?: Pick<System, "connect"> & { readonly note: string };
   /** Where they differ from the usual ones. */
   readonly laws: Partial<Record<Resource, Law>>;
   /** How long a member would have run with the manifests' settings to get this far. Default: as long as the run. */

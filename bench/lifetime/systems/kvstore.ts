@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { Client } from "../../../systems/kvstore/dist/index.js";
 import { defer } from "../../harness/cleanup.ts";
-import { serviceAddress } from "../cluster.ts";
+import { type Cluster, serviceAddress } from "../cluster.ts";
 import { readKustomization } from "../manifests.ts";
 import { LEASE_LOG_LAW } from "../resources.ts";
 import type { System } from "../system.ts";
@@ -13,6 +13,8 @@ const SESSIONS_PER_STEP = 150;
 const SESSION_MS = 90_000;
 const COLLECTION_SIZE = 500;
 const STEPS_PER_CONNECTION = 10;
+/** With the usual values, 5 GB would be five million keys, and the run would take several times as long. */
+const LARGE_VALUE_BYTES = 4000;
 
 type Commands = readonly (readonly (string | Buffer)[])[];
 
@@ -55,13 +57,20 @@ function clientAt(host: string): StoreClient {
   };
 }
 
+const connect = async (cluster: Cluster, valueBytes?: number) =>
+  storeWorkload(clientAt(await serviceAddress(cluster, "kvstore-master")), valueBytes);
+
 export const kvstore: System = {
   name: "kvstore",
   namespace: "kvstore",
   liveMegabytes: LIVE_BYTES / 1e6,
   manifests: ({ checkout }) => readKustomization(join(checkout, "systems/kvstore/k8s")),
   agentSettings: STORE_AGENT,
-  connect: async (cluster) => storeWorkload(clientAt(await serviceAddress(cluster, "kvstore-master"))),
+  connect,
+  forSizes: {
+    connect: (cluster) => connect(cluster, LARGE_VALUE_BYTES),
+    note: `Each value has ${LARGE_VALUE_BYTES} bytes, so a megabyte is ${1e6 / LARGE_VALUE_BYTES} keys.`,
+  },
   stepMs: STORE_STEP_MS,
   victim: "kvstore-2",
   scaled: "kvstore",

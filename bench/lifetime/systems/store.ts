@@ -13,7 +13,7 @@ export interface StoreClient {
 }
 
 const VALUE_BYTES = 1000;
-const LOAD_KEYS = 2000;
+const LOAD_BYTES = 2e6;
 const STEP_KEYS = 80;
 const READ_KEYS = 100;
 /** A larger store is checked by a sample of this size. */
@@ -21,7 +21,7 @@ const MAX_CHECKED_KEYS = 50_000;
 /** A prime, so that the writes reach all keys, and neighbours are written far apart. */
 const STRIDE = 7919;
 /** Values are cut from this, so that they don't compress. */
-const NOISE = randomBytes(MIB + VALUE_BYTES);
+const NOISE = randomBytes(2 * MIB);
 
 export const STORE_STEP_MS = 1000;
 export const WRITTEN_BYTES_PER_SECOND = (STEP_KEYS * VALUE_BYTES * 1000) / STORE_STEP_MS;
@@ -29,22 +29,23 @@ export const WRITTEN_BYTES_PER_SECOND = (STEP_KEYS * VALUE_BYTES * 1000) / STORE
 const keyOf = (index: number): string => `key:${String(index).padStart(8, "0")}`;
 const range = (from: number, count: number): number[] => Array.from({ length: count }, (_, at) => from + at);
 
-function valueFor(index: number, version: number): Buffer {
+function valueFor(index: number, version: number, valueBytes: number): Buffer {
   const label = Buffer.from(`${index}/${version}/`);
   const from = ((index + version) * STRIDE) % MIB;
-  return Buffer.concat([label, NOISE.subarray(from, from + VALUE_BYTES - label.length)]);
+  return Buffer.concat([label, NOISE.subarray(from, from + valueBytes - label.length)]);
 }
 
 /** A step that fails is repeated with the same values. So between steps, the value of every key is known. */
-export function storeWorkload(client: StoreClient): Workload {
+export function storeWorkload(client: StoreClient, valueBytes = VALUE_BYTES): Workload {
   let [keyCount, steps] = [0, 0];
   const versions = new Map<number, number>();
   const pairsOf = (indexes: number[], version: number) =>
-    indexes.map((index): Pair => [keyOf(index), valueFor(index, version)]);
+    indexes.map((index): Pair => [keyOf(index), valueFor(index, version, valueBytes)]);
+  const lastValueOf = (index: number): Buffer => valueFor(index, versions.get(index) ?? 0, valueBytes);
   return {
     async growTo(megabytes) {
-      for (const wanted = Math.round((megabytes * 1e6) / VALUE_BYTES); keyCount < wanted; ) {
-        const indexes = range(keyCount, Math.min(LOAD_KEYS, wanted - keyCount));
+      for (const wanted = Math.round((megabytes * 1e6) / valueBytes); keyCount < wanted; ) {
+        const indexes = range(keyCount, Math.min(Math.ceil(LOAD_BYTES / valueBytes), wanted - keyCount));
         await client.put(pairsOf(indexes, 0));
         keyCount += indexes.length;
       }
@@ -61,7 +62,7 @@ export function storeWorkload(client: StoreClient): Workload {
       for (let at = 0; at < checked.length; at += READ_KEYS) {
         const indexes = checked.slice(at, at + READ_KEYS);
         const values = await client.get(indexes.map(keyOf));
-        const wrong = indexes.find((index, n) => !isEqual(values[n], valueFor(index, versions.get(index) ?? 0)));
+        const wrong = indexes.find((index, n) => !isEqual(values[n], lastValueOf(index)));
         if (wrong !== undefined) return `${keyOf(wrong)} does not have the value that was last acknowledged`;
       }
       return undefined;
