@@ -12,10 +12,9 @@ import { dirname } from "node:path";
 export async function replaceFile(path: string, chunks: Iterable<Uint8Array>): Promise<number> {
   const [next, old] = [`${path}.new`, `${path}.old`];
   const size = await overwrite(next, chunks);
-  await rm(old, { force: true });
   // This fails on file systems without links, and for the first file, which replaces none. The next file then needs new
   // space.
-  const isKept = await link(path, old).then(
+  const isKept = await linkOver(path, old).then(
     () => true,
     () => false,
   );
@@ -26,6 +25,14 @@ export async function replaceFile(path: string, chunks: Iterable<Uint8Array>): P
   if (isKept) await rename(old, next);
   return size;
 }
+
+/** Only a crash leaves a file at `name`, so it is not looked for first. */
+const linkOver = (path: string, name: string): Promise<void> =>
+  link(path, name).catch(async (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EEXIST") throw error;
+    await rm(name, { force: true });
+    await link(path, name);
+  });
 
 /**
  * Reserves space, so that the next `replaceFile` can write a file of this size. Gives back what is reserved beyond
@@ -64,7 +71,7 @@ async function overwrite(path: string, chunks: Iterable<Uint8Array>): Promise<nu
         size += chunk.length;
       }
     });
-    await file.truncate(size);
+    if (size < before) await file.truncate(size);
     await file.sync();
   });
   return size;

@@ -1,6 +1,6 @@
 /** A file is replaced as a whole, and the disk only needs as much room as the file grows by. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdir, mkdtemp, readFile, statfs } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -40,6 +40,15 @@ it("after a power loss the file is the old or the new one, and the new one once 
     expect(images.length).toBeGreaterThan(0);
     for (const image of images) expect([texts[i], text]).toContain(await leftIn(image));
   }
+});
+
+it("the replaced file is kept as the spare also if a crash has left an older one", async () => {
+  disk.watch(join(root, "own"));
+  await replace("first");
+  await writeFile(`${path}.old`, "left");
+  await replace("second");
+  expect((await readdir(join(root, "own"))).sort()).toEqual(["file", "file.new"]);
+  expect(await readFile(`${path}.new`, "utf8")).toBe("first");
 });
 
 it("replacing a file needs no free disk space if the file does not grow", async (context) => {
