@@ -105,6 +105,8 @@ export class BftNode implements Bft {
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   #error: BftError | undefined;
+  /** Most readers want the block that was just committed. */
+  #newest: StoredBlock | undefined;
   readonly ended: Promise<BftError | undefined>;
   #resolveEnded: (error: BftError | undefined) => void = () => {};
 
@@ -214,7 +216,7 @@ export class BftNode implements Bft {
   }
 
   async block(height: number): Promise<StoredBlock | undefined> {
-    return (await this.#deps.store.read(height, 0))[0];
+    return this.#newest?.block.header.height === height ? this.#newest : (await this.#deps.store.read(height, 0))[0];
   }
 
   async scrub(pace: Pace): Promise<void> {
@@ -332,10 +334,12 @@ export class BftNode implements Bft {
     const before = core.chain;
     const { height } = block.header;
     assert(height === store.lastHeight + 1 && block.header.previous === before.hash, "A block must extend the chain.");
-    await store.append({ block, commit, before });
+    const stored = { block, commit, before };
+    await store.append(stored);
+    this.#newest = stored;
     this.#enqueue({ type: "committed", height, ...(await applicationCalls.commit(block, before)) });
     settings.logger.info({ height, round: commit.round, bytes: block.payload.length }, "block committed");
-    settings.onBlock?.({ block, commit, before });
+    settings.onBlock?.(stored);
   }
 
   async #serve(to: string, from: number): Promise<void> {
