@@ -56,7 +56,7 @@ export interface Snapshots {
    */
   latest(): Promise<{ readonly height: bigint; readonly chunks: AsyncIterable<Uint8Array> } | undefined>;
   /**
-   * Called when a damaged peer looks for a snapshot. Returns the height of the newest one if that is at least `minHeight`.
+   * Called when a peer looks or asks for a snapshot. Returns the height of the newest one if that is at least `minHeight`.
    * Otherwise it may begin to make one: the peer asks again.
    */
   prepare?(minHeight: bigint): Promise<bigint | undefined>;

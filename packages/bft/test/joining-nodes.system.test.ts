@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { BlockStore } from "../src/driver/block-store.ts";
 import { IDLE_MS, JoiningNodes, MAX_HELD_BLOCKS } from "../src/driver/joining-nodes.ts";
 import { SnapshotSource } from "../src/driver/snapshots.ts";
@@ -28,6 +28,14 @@ it("the blocks after a snapshot survive its transfer, and are dropped once the n
   store.joiningNodes.onBlocksRequested("peer", 24);
   await grow(1);
   expect(store.firstHeight).toBeGreaterThan(20);
+});
+
+it("a node that has no snapshot for a joining one begins to make one", async () => {
+  const prepare = vi.fn(async () => undefined);
+  const application = { snapshots: { latest: async () => undefined, prepare } } as unknown as Application;
+  const source = new SnapshotSource(application, { firstHeight: 7 } as BlockStore, async () => {});
+  await expect(source.answer("peer", "snapshot", Buffer.alloc(0))).rejects.toThrow("there is no snapshot here yet");
+  expect(prepare).toHaveBeenCalledWith(7n);
 });
 
 it("blocks are not retained for a joining node that is too far behind, idle, or whose snapshot failed", async () => {

@@ -153,6 +153,8 @@ export class SnapshotSource {
   }
 
   async #send(to: string): Promise<void> {
+    // After a restore there is none, and the next regular one may be hours away. The peer asks again.
+    await this.#application.snapshots?.prepare?.(BigInt(this.#store.firstHeight));
     const snapshot = await this.#application.snapshots?.latest();
     if (!snapshot) throw new BftError("invalid", "there is no snapshot here yet");
     const height = Number(snapshot.height);
