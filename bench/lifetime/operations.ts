@@ -98,10 +98,12 @@ export const restoreFromArchive: Run = (installation) =>
   });
 
 /** Waits until a new member has begun to catch up. Resolves with whether it is still at that. */
-async function isCatchingUp({ cluster }: Installation, member: Member, chance: Random): Promise<boolean> {
-  await waitFor(cluster, `an answer of ${member.name}`, () => member.hasAnswered);
+async function isCatchingUp({ cluster, members }: Installation, member: Member, chance: Random): Promise<boolean> {
+  // `replace-disk` stops a member of a restored mezo again, to give it a copy.
+  const isRunning = () => members.all.includes(member);
+  await waitFor(cluster, `an answer of ${member.name}`, () => member.hasAnswered || !isRunning());
   await pause(chance.int(MAX_DELAY_MS));
-  return !member.isReady;
+  return isRunning() && !member.isReady;
 }
 
 export const replaceDisk: Run = async (installation, chance) => {
