@@ -16,6 +16,8 @@ export type {
   SaveKeysOptions,
   SaveOptions,
 } from "./module.ts";
+export { claimsOfPod, deleteClaims } from "./pods/claims.ts";
+export { copiesOf, membersLike } from "./pods/copies.ts";
 export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./pods/exec.ts";
 export { JSON_LINES_VARIABLE, parsePodLine, progressLine, readReport, wantsJsonLines } from "./pods/lines.ts";
 export { olderKeptIn, olderReplacedIn } from "./pods/older-lines.ts";

@@ -5,6 +5,6 @@
  */
 
 export { defined } from "./defined.ts";
-export { codeOf, isNoSpace, messageOf } from "./errors.ts";
+export { codeOf, isNoSpace, messageOf, reasonOf } from "./errors.ts";
 export { lookup } from "./lookup.ts";
 export { residentBytes } from "./memory.ts";

@@ -1,8 +1,8 @@
 /** A system's rules, with the names of one of its installations. Pure. */
 
 import type { DrillPlugin } from "@coracle/drill";
-import type { ShardsRule } from "@coracle/drill/shards";
 import { type Installation, nameIn } from "@coracle/kube";
+import type { ShardsRule } from "@coracle/kube/shards";
 import { renameHint, renameLabels, renameSelector } from "./installations/rename.ts";
 import type { ShellRule } from "./shell-rule.ts";
 import type { System } from "./systems.ts";

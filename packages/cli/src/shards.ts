@@ -1,7 +1,7 @@
 /** Formats a system's shards for `coracle status`, and keeps `coracle up` from scaling shards away. */
 
-import { laterStatefulSets, readShards, type ShardsReport, statefulSetOfShard } from "@coracle/drill/shards";
 import { ifFound, resources } from "@coracle/kube";
+import { laterStatefulSets, readShards, type ShardsReport, statefulSetOfShard } from "@coracle/kube/shards";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
 import { type DeployedObject, ofKind, type SystemDeployment } from "./deployment.ts";

@@ -2,8 +2,8 @@
 
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
-import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
 import { isPodReady, nameOf } from "@coracle/kube";
+import { type ShardsReport, shardOfPod } from "@coracle/kube/shards";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { ShardsRule } from "@coracle/drill/shards";
+import type { ShardsRule } from "@coracle/kube/shards";
 import type { IntegrityRule } from "./data-pods.ts";
 import type { DetailsRule } from "./details.ts";
 import { CliError, usageError } from "./errors.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { assess } from "../../drill/src/verify/assess.ts";
+import { assess } from "../../base/src/integrity/assess.ts";
 import { verificationText } from "../src/commands/verify.ts";
 import { dataPodsOf } from "../src/data-pods.ts";
 import { dataLines, dataReason } from "../src/integrity/status.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { assess } from "../../drill/src/verify/assess.ts";
+import { assess } from "../../base/src/integrity/assess.ts";
 import { verificationText } from "../src/commands/verify.ts";
 import { salvageCommands } from "../src/integrity/lost-majority.ts";
 import { dataAdvice } from "../src/integrity/status.ts";

@@ -3,6 +3,7 @@
  * recovered, and records the downtime.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { copiesOf } from "@coracle/backup";
 import { Random } from "@coracle/sim";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
@@ -17,7 +18,6 @@ import { preparePlan } from "./plan-facts.ts";
 import { findStuckPod, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
-import { copiesOf } from "./storage/copies.ts";
 import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
 import { longestGap, writesContinue } from "./verdict.ts";

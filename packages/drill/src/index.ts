@@ -20,12 +20,17 @@ export {
   type BackupModule,
   type BackupResult,
   claimOf,
+  claimsOfPod,
+  copiesOf,
   copyOutput,
   readOutput,
   saveFolder,
   untilRunning,
   volumePodOf,
 } from "@coracle/backup";
+export type { MemberResult, Verification } from "@coracle/base/integrity";
+export { type VerifyOptions, type VerifyTarget, verifyMembers } from "@coracle/base/integrity";
+export type { ShardsReport, ShardsRule } from "@coracle/kube/shards";
 export type { Model } from "@coracle/sim";
 export type { Anomaly, AnomalyKind } from "./anomalies/anomaly.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
@@ -93,15 +98,11 @@ export {
 export type { ServiceClient, ServiceTarget } from "./service/client.ts";
 export { protocols, type ServiceOptions, serviceDrill } from "./service/service.ts";
 export type { Increment } from "./shards/owners.ts";
-export type { ShardsReport, ShardsRule } from "./shards/report.ts";
-export { scaleShards } from "./shards/scale.ts";
+export { scaleShards } from "./shards/scale-in-drill.ts";
 export type { Comparison } from "./storage/comparison.ts";
-export { copiesOf } from "./storage/copies.ts";
 export type { DataChecks } from "./storage/data-watch.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
 export type { UndoStep } from "./undo-step.ts";
-export type { MemberResult, Verification } from "./verify/assess.ts";
-export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify/verify.ts";
 export { unreachable, until, waitUntilNone } from "./wait.ts";
-export { claimsOfPod, deleteClaims, findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";
+export { deleteClaims, findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

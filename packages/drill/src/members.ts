@@ -1,9 +1,9 @@
 /** Tracks the members of the system under test through the Kubernetes API while a drill runs. */
 import { nameOf, resources, servesTls } from "@coracle/kube";
+import { shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";
 import type { Access, Member } from "./plugin.ts";
-import { shardOfPod } from "./shards/report.ts";
 import { watchCollection } from "./watch.ts";
 
 export interface Members extends Access {

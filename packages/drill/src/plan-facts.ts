@@ -1,11 +1,12 @@
 /** Gathers what the default plan depends on, and has the members' volumes copied before any fault. */
+
+import { shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";
 import { isDrillError } from "./errors.ts";
 import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import type { PlanFacts } from "./plan.ts";
 import { type DrillPlugin, isCounter } from "./plugin.ts";
-import { shardOfPod } from "./shards/report.ts";
 
 /** The kubelet's back-off is 0, 10, 20 and then 40 s. It starts again once a container has run for ten minutes. */
 const MAX_QUICK_RESTARTS = 3;

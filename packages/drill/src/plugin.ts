@@ -3,10 +3,11 @@
  * single server would answer them, for the linearizability check. The system's package.json names the module
  * (`coracle.drill`), which exports this as `drill`.
  */
+
+import type { ShardsRule } from "@coracle/kube/shards";
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { HeavyRequest } from "./heavy.ts";
 import type { Increment } from "./shards/owners.ts";
-import type { ShardsRule } from "./shards/report.ts";
 
 /** A member of the system, and the address at which its client port can be reached from here. */
 export interface Member {

@@ -1,6 +1,9 @@
 /** Polls until a condition holds or a timeout expires, and reports what it is still waiting for. */
 import { setTimeout as delay } from "node:timers/promises";
+import { reasonOf } from "@coracle/base";
 import { DrillError, isDrillError } from "./errors.ts";
+
+export { reasonOf };
 
 export interface WaitLimits {
   readonly timeoutMs: number;
@@ -54,10 +57,6 @@ export const unreachable = (member: string, cause?: unknown): DrillError =>
   new DrillError("unreachable", `an answer of ${member}${cause === undefined ? "" : ` (${reasonOf(cause)})`}`, {
     cause,
   });
-
-/** `fetch` has the reason in the cause of its errors. */
-export const reasonOf = (error: unknown): string =>
-  error instanceof Error ? (error.cause instanceof Error ? error.cause : error).message : String(error);
 
 /** Waits until a condition holds. Rejects with `not-settled` after five minutes. */
 export const until = (what: string, condition: () => Promise<boolean>): Promise<void> =>

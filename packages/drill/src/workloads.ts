@@ -1,4 +1,5 @@
 /** Operations on StatefulSets, Deployments and PersistentVolumeClaims, shared by faults and scenarios. */
+import { claimsOfPod, deleteClaims as deleteOwnClaims } from "@coracle/backup";
 import { ifFound, type KubeClient, type Resource, resources } from "@coracle/kube";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -74,30 +75,16 @@ export function isRolledOut({ metadata, spec, status }: StatefulSet | Deployment
   );
 }
 
-const claims = resources.persistentVolumeClaims;
-
-/** Only claims named after the pod come from a volumeClaimTemplate. Others are shared, or the user's own. */
-export const claimsOfPod = ({ metadata, spec }: Pod): string[] =>
-  (spec?.volumes ?? [])
-    .flatMap(({ persistentVolumeClaim: claim }) => claim?.claimName ?? [])
-    .filter((name) => name.endsWith(`-${metadata?.name}`));
-
 /**
  * Deletes a pod's PersistentVolumeClaims, which disappear once the pod is gone. `renewed` waits for the new ones.
  * Rejects with `impossible` if the pod has none, or no StatefulSet would make them again.
  */
 export async function deleteClaims(
-  { kube, namespace, waitFor }: WorkloadContext,
+  context: WorkloadContext,
   pod: Pod,
   isWiped: (claim: string) => boolean = () => true,
 ): Promise<{ readonly names: readonly string[]; renewed(): Promise<void> }> {
-  const names = claimsOfPod(pod).filter((name) => isWiped(name));
-  if (names.length === 0)
+  if (!claimsOfPod(pod).some((name) => isWiped(name)))
     throw new DrillError("impossible", `${pod.metadata?.name} has no claim from a volumeClaimTemplate`);
-  const uids = () =>
-    Promise.all(names.map(async (name) => (await kube.get(claims, name, { namespace }).catch(ifFound))?.metadata?.uid));
-  const before = await uids();
-  for (const name of names) await kube.delete(claims, name, { namespace }).catch(ifFound);
-  const areNew = async () => (await uids()).every((uid, n) => uid !== undefined && uid !== before[n]);
-  return { names, renewed: () => waitFor("new claims", areNew) };
+  return deleteOwnClaims(context, pod, isWiped);
 }

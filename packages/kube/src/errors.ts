@@ -120,3 +120,8 @@ export const ifFound = (error: unknown): undefined => {
 export const ignoreExisting = (error: unknown): undefined => {
   if (!isKubeError(error, "already-exists") && !isKubeError(error, "conflict")) throw error;
 };
+
+/** The shards can't be scaled as requested. Nothing was changed. */
+export class ShardsError extends Error {
+  override readonly name = "ShardsError";
+}

@@ -1,6 +1,7 @@
 /** What it takes to find and repair corrupt data: paced scrubbing, the comparison of members, and quarantine. */
 
 export { type Damage, DamageError, damageIn } from "../errors.ts";
+export type { MemberResult, Verification } from "./assess.ts";
 export { checkedJson, parseCheckedJson } from "./checked-json.ts";
 export {
   COMPACTION_PATH,
@@ -21,4 +22,5 @@ export {
   VERIFY_PATH,
 } from "./report.ts";
 export { type DigestVerdict, judgeDigests, type MemberDigest } from "./verdict.ts";
+export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify.ts";
 export { type MissingData, WITNESS_PATH, type WitnessReport } from "./witness-report.ts";

@@ -1,6 +1,5 @@
 /** `coracle replace-disk`: gives a member empty volumes, after checking that the others have all that it has. */
-import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
-import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/drill";
+import { type BackupContext, claimsOfPod, copiesOf, deleteClaims, type Loss, waitFor } from "@coracle/backup";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { backupContextOf, backupModuleOf, withLog } from "../backup-context.ts";

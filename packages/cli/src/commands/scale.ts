@@ -1,4 +1,5 @@
-import { isDrillError, scaleShards, waitUntilNone } from "@coracle/drill";
+import { isDrillError, waitUntilNone } from "@coracle/drill";
+import { ShardsError, scaleShards } from "@coracle/kube/shards";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { letArchiveCatchUp } from "../backups/catch-up.ts";
 import { connect } from "../connect.ts";
@@ -50,7 +51,7 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
     );
     output.result(report, () => `Shards: ${shardsState(report)}. See: coracle status ${name}${targetFlags(call)}`);
   } catch (error) {
-    if (isDrillError(error, "impossible")) throw usageError(`${name}: ${error.message}\nNothing was changed.`);
+    if (error instanceof ShardsError) throw usageError(`${name}: ${error.message}\nNothing was changed.`);
     if (isDrillError(error, "not-settled"))
       throw new CliError(`${error.message}\nNothing is lost, and the members go on. Run the command again to finish.`);
     throw error;

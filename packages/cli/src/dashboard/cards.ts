@@ -1,6 +1,6 @@
 /** Turns what is known about pods into the records that the dashboard shows as cards. Pure. */
 import { selects } from "@coracle/drill";
-import { type ShardsReport, shardOfPod } from "@coracle/drill/shards";
+import { type ShardsReport, shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import type { BackupStatus } from "../backups/status.ts";

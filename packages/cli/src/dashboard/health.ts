@@ -1,5 +1,5 @@
 /** Summarises a system's health in one sentence, for the dashboard. Pure. */
-import type { ShardsReport } from "@coracle/drill/shards";
+import type { ShardsReport } from "@coracle/kube/shards";
 import { type BackupStatus, backupLines } from "../backups/status.ts";
 import type { Health, PodRow } from "./protocol.ts";
 

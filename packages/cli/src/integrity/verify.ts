@@ -1,6 +1,12 @@
 /** Verifies a running system. */
-import { INTEGRITY_PATH, VERIFY_PATH } from "@coracle/base/integrity";
-import { type Verification, type VerifyOptions, type VerifyTarget, verifyMembers } from "@coracle/drill";
+import {
+  INTEGRITY_PATH,
+  VERIFY_PATH,
+  type Verification,
+  type VerifyOptions,
+  type VerifyTarget,
+  verifyMembers,
+} from "@coracle/base/integrity";
 import { nameOf } from "@coracle/kube";
 import { type OfficialConfig, officialConfig } from "../connect.ts";
 import { type DataPod, dataPodsOf } from "../data-pods.ts";

@@ -1,6 +1,7 @@
 /** Reads where a store's members run and how many a write needs, for the warnings of `coracle status`. */
-import { shardOfPod } from "@coracle/drill/shards";
+
 import { nameOf, resources } from "@coracle/kube";
+import { shardOfPod } from "@coracle/kube/shards";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { type ClusterRef, kubectlCommand, targetFlags } from "../hints.ts";

@@ -1,6 +1,6 @@
 /** Faults that are ordinary changes of Kubernetes objects: deletions, a rolling restart, another number of replicas. */
 import { nameOf, resources } from "@coracle/kube";
-import { laterStatefulSets } from "../shards/statefulsets.ts";
+import { laterStatefulSets } from "@coracle/kube/shards";
 import { requireCopies } from "../storage/copies.ts";
 import { deleteClaims, findWorkload, type Workload } from "../workloads.ts";
 import { planScaling, type Sizes } from "./scaling.ts";

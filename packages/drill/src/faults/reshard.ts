@@ -6,12 +6,12 @@
  * owners, and how long writes paused in each handover, the move of a counter to another shard.
  */
 import { randomUUID } from "node:crypto";
+import { readShards, type ShardsReport, shardOfPod } from "@coracle/kube/shards";
 import { DrillError, isDrillError } from "../errors.ts";
 import { percentile } from "../percentile.ts";
 import type { ShardsPlugin } from "../plugin.ts";
 import { checkOwners, type Handover, type Increment } from "../shards/owners.ts";
-import { readShards, type ShardsReport, shardOfPod } from "../shards/report.ts";
-import { scaleShards } from "../shards/scale.ts";
+import { scaleShards } from "../shards/scale-in-drill.ts";
 import { partitionFaults } from "./partition.ts";
 import { kill, pause } from "./process.ts";
 import type { Fault, FaultInput } from "./types.ts";

@@ -1,9 +1,7 @@
 /** What the faults `scale` and `resize` act on: one workload, or the StatefulSets of all shards as if they were one. */
 import { ifFound, nameOf, resources } from "@coracle/kube";
+import { createStatefulSet, laterStatefulSets, readShards, statefulSetOfShard } from "@coracle/kube/shards";
 import { DrillError } from "../errors.ts";
-import { readShards } from "../shards/report.ts";
-import { createStatefulSet } from "../shards/shard-pods.ts";
-import { laterStatefulSets, statefulSetOfShard } from "../shards/statefulsets.ts";
 import { findWorkload, prepareScaling, type Workload } from "../workloads.ts";
 import type { FaultInput } from "./types.ts";
 

@@ -1,10 +1,10 @@
 /** Faults of the embedded cluster that hit several members, or one member in two ways. */
 import { setTimeout as delay } from "node:timers/promises";
+import { copiesOf } from "@coracle/backup";
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError, isDrillError } from "../errors.ts";
 import { isCounter } from "../plugin.ts";
-import { copiesOf } from "../storage/copies.ts";
 import { injectFault } from "./fault-objects.ts";
 import { partitionFaults } from "./partition.ts";
 import { pause } from "./process.ts";

@@ -1,9 +1,10 @@
 /** Faults of the embedded cluster that change what is on a member's disk. Both kinds of drill use them. */
 import { setTimeout as delay } from "node:timers/promises";
+import { copiesOf, membersLike } from "@coracle/backup";
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
-import { type CopiesContext, copiesOf, membersLike, requireCopies } from "../storage/copies.ts";
+import { type CopiesContext, requireCopies } from "../storage/copies.ts";
 import { type FileDamage, requireEmbeddedCluster, strike } from "./fault-objects.ts";
 import { hasRestarted } from "./signals.ts";
 import type { Fault } from "./types.ts";

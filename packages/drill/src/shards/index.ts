@@ -1,3 +1,11 @@
-/** What commands need to know of a sharded system, without loading the drills. */
-export { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule, shardOfPod } from "./report.ts";
-export { laterStatefulSets, statefulSetOfShard } from "./statefulsets.ts";
+/** Re-exported from `@coracle/kube/shards`. */
+export {
+  askForShards,
+  knowsShards,
+  laterStatefulSets,
+  readShards,
+  type ShardsReport,
+  type ShardsRule,
+  shardOfPod,
+  statefulSetOfShard,
+} from "@coracle/kube/shards";

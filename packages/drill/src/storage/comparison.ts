@@ -1,5 +1,5 @@
 /** The comparison of members' data with which a drill ends, and its words in reports. */
-import type { MemberResult, Verification } from "../verify/assess.ts";
+import type { MemberResult, Verification } from "@coracle/base/integrity";
 
 export interface Comparison {
   /** `skipped`: the members were not asked. */

@@ -1,10 +1,9 @@
 /** Keeps faults that destroy data away from its last copy. */
 
-import type { Loss } from "@coracle/backup";
+import { copiesOf, type Loss } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "../errors.ts";
-import { shardOfPod } from "../shards/report.ts";
 import type { DataWatch } from "./data-watch.ts";
 
 export interface CopiesContext {
@@ -12,23 +11,6 @@ export interface CopiesContext {
   readonly data?: DataWatch | undefined;
   pods(): Promise<readonly Pod[]> | readonly Pod[];
   waitFor(what: string, condition: () => Promise<boolean>): Promise<void>;
-}
-
-/** The pods that run the same server, including `pod`. They may belong to several workloads, as validators do. */
-export const membersLike = (pod: Pod, pods: readonly Pod[]): Pod[] =>
-  pods.filter((other) => areAlike(pod, other) && other.metadata?.deletionTimestamp === undefined);
-
-/** The other members with the pod's data, by name. */
-export const copiesOf = (pod: Pod, pods: readonly Pod[]): Pod[] =>
-  membersLike(pod, pods)
-    .filter((other) => nameOf(other) !== nameOf(pod) && shardOfPod(other) === shardOfPod(pod))
-    .sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
-
-function areAlike(pod: Pod, other: Pod): boolean {
-  const [owner, otherOwner] = [pod, other].map(({ metadata }) => metadata?.ownerReferences?.[0]);
-  const [server, otherServer] = [pod, other].map(({ spec }) => spec?.containers[0]);
-  if (owner && owner.uid === otherOwner?.uid) return true;
-  return owner?.kind === otherOwner?.kind && server?.name === otherServer?.name && server?.image === otherServer?.image;
 }
 
 /**

@@ -2,9 +2,8 @@
  * Follows the state of the members' stored data through a drill. At most one member at a time has damage that the drill
  * has caused, and any other damage or repair is a finding: a false alarm, or a member that corrupts its own data.
  */
-import type { IntegrityReport } from "@coracle/base/integrity";
+import type { IntegrityReport, Verification } from "@coracle/base/integrity";
 import { DrillError } from "../errors.ts";
-import type { Verification } from "../verify/assess.ts";
 import { reasonOf, type WaitLimits, waitUntilNone } from "../wait.ts";
 import { type Comparison, doubtsOf } from "./comparison.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { verifyMembers } from "../src/index.ts";
+import { verifyMembers } from "../src/integrity/index.ts";
 
 /** `afterCheck` gives what the report has once that many checks were requested. */
 function member(name, digests: Record<number, string>, afterCheck = (_checks) => ({})) {

@@ -1,8 +1,9 @@
 /** Adds and removes the pods of shards, whether they share a StatefulSet or each has its own. */
-import { ifFound, type KubeClient, nameOf, resources } from "@coracle/kube";
+
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { DrillError } from "../errors.ts";
+import { ShardsError } from "../errors.ts";
+import { ifFound, type KubeClient, nameOf, resources } from "../index.ts";
 import { laterStatefulSets, shardOfStatefulSet, statefulSetOfShard } from "./statefulsets.ts";
 
 export interface ShardPods {
@@ -40,7 +41,7 @@ export const inOneStatefulSet = (cluster: Cluster, set: StatefulSet, members: nu
 export async function inOwnStatefulSets(cluster: Cluster, first: StatefulSet, members: number): Promise<ShardPods> {
   const { kube, namespace } = cluster;
   if (nameOf(first).length > MAX_NAME_LENGTH)
-    throw new DrillError("impossible", `A store with shards needs a name of at most ${MAX_NAME_LENGTH} characters.`);
+    throw new ShardsError(`A store with shards needs a name of at most ${MAX_NAME_LENGTH} characters.`);
   const sets = new Map([[0, first], ...(await laterStatefulSets(kube, namespace, nameOf(first)))]);
   return {
     shards: Math.max(...sets.keys()) + 1,

@@ -3,11 +3,10 @@
  * slots have moved. Each step is idempotent, so this can be interrupted at any point and run again. The members migrate
  * the slots themselves, so a migration continues even if this is interrupted.
  */
-import { type KubeClient, resources } from "@coracle/kube";
+
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { DrillError } from "../errors.ts";
-import type { PendingReason } from "../wait.ts";
-import { ifFound } from "../workloads.ts";
+import { ShardsError } from "../errors.ts";
+import { ifFound, type KubeClient, resources } from "../index.ts";
 import { askForShards, knowsShards, readShards, type ShardsReport, type ShardsRule } from "./report.ts";
 import { inOneStatefulSet, inOwnStatefulSets, type ShardPods } from "./shard-pods.ts";
 import { STATEFULSET_LABEL } from "./statefulsets.ts";
@@ -19,7 +18,7 @@ export interface ScaleContext {
   readonly statefulSet: string;
   pods(): readonly Pod[] | Promise<readonly Pod[]>;
   /** Polls `pendingReason` until it returns no more reason to wait. Rejects on a timeout. */
-  wait(pendingReason: PendingReason): Promise<void>;
+  wait(pendingReason: () => Promise<string | undefined>): Promise<void>;
   /** Called once the slots have left the shards whose pods are about to be removed. */
   beforeRemoval?(): Promise<void>;
 }
@@ -32,7 +31,7 @@ export interface ScaleRequest {
   readonly statefulSetPerShard?: boolean | undefined;
 }
 
-/** Resolves with the last report. Rejects with `impossible` if it can't be done; nothing was changed then. */
+/** Resolves with the last report. Rejects with ShardsError if it can't be done; nothing was changed then. */
 export async function scaleShards(
   context: ScaleContext,
   rule: ShardsRule,
@@ -63,17 +62,17 @@ export async function scaleShards(
 async function planScaling(context: ScaleContext, rule: ShardsRule, request: ScaleRequest) {
   const { kube, namespace, statefulSet } = context;
   const first = await kube.get(resources.statefulSets, statefulSet, { namespace }).catch(ifFound);
-  if (!first) throw new DrillError("impossible", `${statefulSet} is not running here`);
+  if (!first) throw new ShardsError(`${statefulSet} is not running here`);
   const pods = await context.pods();
   if (!pods.every(knowsShards))
-    throw new DrillError("impossible", "Not all pods know shards. Apply the manifests of this version first.");
+    throw new ShardsError("Not all pods know shards. Apply the manifests of this version first.");
   const before = await waitForReport(context, rule, () => undefined);
   const { data: settings = {} } = await kube.get(resources.configMaps, rule.configMap, { namespace });
   const replicas = first.spec?.replicas ?? 1;
   const members = membersPerShardOf(rule, { ...request, before, configured: settings.MEMBERS_PER_SHARD, replicas });
   const isPerShard = hasStatefulSetPerShard(before, request.statefulSetPerShard, settings.STATEFULSET_PER_SHARD);
   if (isPerShard && !pods.every(({ metadata }) => metadata?.labels?.[STATEFULSET_LABEL]))
-    throw new DrillError("impossible", "Some pods are too old for a StatefulSet for each shard. Upgrade them first.");
+    throw new ShardsError("Some pods are too old for a StatefulSet for each shard. Upgrade them first.");
   const shardPods = await (isPerShard ? inOwnStatefulSets : inOneStatefulSet)(context, first, members);
   const data = {
     SHARDS: String(request.shards),
@@ -88,7 +87,7 @@ function hasStatefulSetPerShard({ layout }: ShardsReport, chosen: boolean | unde
   const fixed = layout.statefulSetPerShard === true;
   if (chosen === undefined || chosen === fixed) return fixed;
   const form = fixed ? "Each shard has a StatefulSet" : "All shards are in one StatefulSet";
-  throw new DrillError("impossible", `${form}. To change that, restore a backup into a new store.`);
+  throw new ShardsError(`${form}. To change that, restore a backup into a new store.`);
 }
 
 interface ShardSizeInputs extends ScaleRequest {
@@ -98,18 +97,17 @@ interface ShardSizeInputs extends ScaleRequest {
   readonly replicas: number;
 }
 
-/** Throws `impossible` rather than guess: the size of a shard is final, and decides how many failures it survives. */
+/** Throws ShardsError rather than guess: the size of a shard is final, and decides how many failures it survives. */
 export function membersPerShardOf(rule: ShardsRule, facts: ShardSizeInputs): number {
   const { before, membersPerShard: chosen, configured, replicas } = facts;
   const fixed = before.layout?.membersPerShard;
   if (fixed !== undefined && chosen !== undefined && chosen !== fixed)
-    throw new DrillError("impossible", `Each shard has ${fixed} members, and that can't change.`);
+    throw new ShardsError(`Each shard has ${fixed} members, and that can't change.`);
   const members = fixed ?? chosen ?? (configured === undefined ? undefined : Number(configured));
   if (members === undefined && replicas === rule.defaultMembersPerShard) return replicas;
   if (members !== undefined && Number.isInteger(members) && members >= 1 && members <= rule.maxMembersPerShard)
     return members;
-  throw new DrillError(
-    "impossible",
+  throw new ShardsError(
     `There are ${replicas} pods. Say how many members each shard should have, for good: --members ${rule.defaultMembersPerShard}`,
   );
 }

@@ -1,6 +1,7 @@
 /** The StatefulSets of a store that has one for each shard: NAME for shard 0, and copies of it called NAME-shard-N. */
-import { type KubeClient, nameOf, resources } from "@coracle/kube";
+
 import type { StatefulSet, StatefulSetSpec } from "kubernetes-types/apps/v1.js";
+import { type KubeClient, nameOf, resources } from "../index.ts";
 
 /** A label with the name of a pod's StatefulSet, by which the scheduler spreads each shard. */
 export const STATEFULSET_LABEL = "coracle.dev/statefulset";

@@ -1,12 +1,8 @@
 /** Decides from members' reports whether their data is intact and equal. Pure. */
-import {
-  type Damage,
-  findLostMajority,
-  type IntegrityReport,
-  judgeDigests,
-  type LostMajority,
-  type MemberDigest,
-} from "@coracle/base/integrity";
+import type { Damage } from "../errors.ts";
+import { findLostMajority, type LostMajority } from "./lost-majority.ts";
+import type { IntegrityReport } from "./report.ts";
+import { judgeDigests, type MemberDigest } from "./verdict.ts";
 
 /** What is known of one member since its check was requested. */
 export interface Observation {

@@ -1,6 +1,7 @@
 /** The types of a sharded system's status, which its pods serve at `/shards`, and of its sharding configuration. */
-import type { KubeClient } from "@coracle/kube";
+
 import type { Pod } from "kubernetes-types/core/v1.js";
+import type { KubeClient } from "../index.ts";
 
 /** `coracle.shards` in a system's package.json. */
 export interface ShardsRule {

@@ -1,8 +1,8 @@
 /** Has all members of a system check their data now, and follows them until there is a verdict. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { IntegrityReport } from "@coracle/base/integrity";
-import { reasonOf } from "../wait.ts";
+import { reasonOf } from "../errors.ts";
 import { assess, findingIn, findingOf, type Observation, type Verification } from "./assess.ts";
+import type { IntegrityReport } from "./report.ts";
 
 /** A member that runs `monitorIntegrity` of `@coracle/pod`. Both calls must end by themselves. */
 export interface VerifyTarget {

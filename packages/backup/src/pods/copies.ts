@@ -1,0 +1,21 @@
+/** Finds the pods that have the same data as another. */
+import { nameOf } from "@coracle/kube";
+import { shardOfPod } from "@coracle/kube/shards";
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+/** The pods that run the same server, including `pod`. They may belong to several workloads, as validators do. */
+export const membersLike = (pod: Pod, pods: readonly Pod[]): Pod[] =>
+  pods.filter((other) => areAlike(pod, other) && other.metadata?.deletionTimestamp === undefined);
+
+/** The other members with the pod's data, by name. */
+export const copiesOf = (pod: Pod, pods: readonly Pod[]): Pod[] =>
+  membersLike(pod, pods)
+    .filter((other) => nameOf(other) !== nameOf(pod) && shardOfPod(other) === shardOfPod(pod))
+    .sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
+
+function areAlike(pod: Pod, other: Pod): boolean {
+  const [owner, otherOwner] = [pod, other].map(({ metadata }) => metadata?.ownerReferences?.[0]);
+  const [server, otherServer] = [pod, other].map(({ spec }) => spec?.containers[0]);
+  if (owner && owner.uid === otherOwner?.uid) return true;
+  return owner?.kind === otherOwner?.kind && server?.name === otherServer?.name && server?.image === otherServer?.image;
+}
