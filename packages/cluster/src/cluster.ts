@@ -31,7 +31,7 @@ import { startNetworkPolicies } from "./network/policy/network-policies.ts";
 import { isSingleAddress } from "./network/ports/detect.ts";
 import { maintainPortMap } from "./network/ports/maintain.ts";
 import { preloadEnvironment } from "./network/preload/environment.ts";
-import { startServiceProxy } from "./network/proxy/service-proxy.ts";
+import { type ServiceProxy, startServiceProxy } from "./network/proxy/service-proxy.ts";
 import { type ClusterOptions, checkImages, type ResolvedOptions, resolveOptions } from "./options.ts";
 import { reach } from "./ports.ts";
 import { startReaper } from "./reaper/start.ts";
@@ -148,6 +148,7 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
   const apiForPods = { ...apiServer };
   const { issueToken } = tokens;
   const kubelet = openKubelet(options, core, { images, injection, issueToken, apiServer: apiForPods }, undo);
+  let proxy: ServiceProxy | undefined;
   const api = await startApiServer({
     registry,
     kubelet,
@@ -157,13 +158,13 @@ async function assemble(options: ResolvedOptions, undo: UndoStack): Promise<Clus
     clock,
     ...apiServer,
     secondPort: HTTPS_PORT,
-    podStreams: loadPodStream,
+    podStreams: (stream) => loadPodStream({ ...stream, freeLocalPorts: () => proxy?.yieldLoopback() }),
     faults: injection.api,
     ineffectiveFaults: () => ineffectiveFaults({ registry, processes: kubelet }),
   });
   undo.push(() => api.stop());
   if (api.hasSecondPort) apiForPods.port = HTTPS_PORT;
-  await startNetwork(options, core, injection, undo);
+  proxy = await startNetwork(options, core, injection, undo);
   // Pods must end while the API still responds, so that leaders can release their Leases. This is registered before the
   // start, because the start may fail after it has started some pods.
   undo.push(() => kubelet.stop());
@@ -289,4 +290,5 @@ async function startNetwork(options: ResolvedOptions, core: ClusterCore, injecti
   });
   undo.push(() => ingress.stop());
   if (failure) throw failure;
+  return proxy;
 }

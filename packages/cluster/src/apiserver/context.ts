@@ -60,6 +60,8 @@ export interface PodStream {
   readonly subresource: "exec" | "attach" | "portforward";
   readonly query: URLSearchParams;
   readonly kubelet: Pick<Kubelet, "exec" | "attach" | "dial">;
+  /** Awaited before the answer to a port-forward whose client will then listen on this machine. */
+  readonly freeLocalPorts?: () => Promise<void> | undefined;
 }
 
 export type PodStreamHandler = (stream: PodStream) => void;

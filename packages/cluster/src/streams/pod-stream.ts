@@ -82,7 +82,9 @@ async function serve(context: StreamContext): Promise<void> {
       "Forbidden",
       `unable to negotiate protocol: client supports [${offered.join(" ")}], server accepts [${transport.protocols.join(" ")}]`,
     );
-  await transport.run(context, protocol);
+  // Libraries, which use channels, listen first and then open a tunnel for each connection.
+  if (protocol === TUNNEL_PROTOCOL || protocol === FORWARD_PROTOCOL) await context.freeLocalPorts?.();
+  if (!context.signal.aborted) await transport.run(context, protocol);
 }
 
 const isWebSocket = (request: IncomingMessage): boolean => request.headers.upgrade?.toLowerCase() === "websocket";

@@ -242,6 +242,12 @@ describe("requests through an Ingress", () => {
     const response = await ask({ address: "127.0.0.1" });
     expect(await json(response)).toMatchObject({ pod: 0 });
   });
+
+  test("leave 127.0.0.1 to a port-forward for a moment, and are then served there again", async () => {
+    await proxy.yieldLoopback();
+    await expect(ask({ address: "127.0.0.1" })).rejects.toThrow(/ECONNREFUSED|ECONNRESET|hang up/);
+    await eventually(async () => expect(await json(await ask({ address: "127.0.0.1" }))).toMatchObject({ pod: 0 }));
+  });
 });
 
 describe("Ingress objects", () => {

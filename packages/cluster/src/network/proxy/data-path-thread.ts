@@ -15,6 +15,8 @@ export interface DataPathThread {
    */
   serveIngress(table: IngressTable): Promise<void>;
   onFrontend(listener: (report: FrontendReport) => void): void;
+  /** Closes or opens the listeners that load balancers and the Ingress have on 127.0.0.1. Resolves when that is done. */
+  setYielding(isYielding: boolean): Promise<void>;
   /** Resolves when all earlier messages have been processed. */
   settled(): Promise<void>;
   stop(): Promise<void>;
@@ -61,6 +63,10 @@ export function startDataPathThread({ ports, onRefused, onFailure }: DataPathThr
     change: (rows, removed) => send({ type: "change", sequence: ++sequence, rows, removed }),
     serveIngress(table) {
       send({ type: "ingress", sequence: ++sequence, table });
+      return whenApplied(sequence);
+    },
+    setYielding(isYielding) {
+      send({ type: "yield", sequence: ++sequence, isYielding });
       return whenApplied(sequence);
     },
     onFrontend(listener) {

@@ -9,7 +9,7 @@ import { UdpPort } from "./udp.ts";
 
 const MAX_CONNECTIONS = 8192;
 /** The pause before listening again on an address that could not be opened, such as one in use. */
-const RETRY_MS = 5_000;
+const RETRY_MS = 1000;
 
 interface Port {
   readonly handler: TcpPort | UdpPort;
@@ -24,6 +24,7 @@ export class DataPath {
   readonly #retries = new Set<NodeJS.Timeout>();
   /** Addresses that could not be opened. Each is reported once, until it can be opened. */
   readonly #reportedFailures = new Set<string>();
+  #isYielding = false;
 
   constructor(send: (message: FromWorker) => void) {
     this.#send = send;
@@ -35,6 +36,11 @@ export class DataPath {
     await Promise.all(rows.map((row) => this.#addOrUpdate(row)));
   }
 
+  async setYielding(isYielding: boolean): Promise<void> {
+    this.#isYielding = isYielding;
+    await Promise.all([...this.#ports.values()].map(({ row }) => this.#addOrUpdate(row)));
+  }
+
   stop(): void {
     for (const retry of this.#retries) clearTimeout(retry);
     for (const id of [...this.#ports.keys()]) this.#remove(id);
@@ -44,7 +50,7 @@ export class DataPath {
     const port = this.#ports.get(row.id) ?? this.#create(row);
     port.row = row;
     port.handler.update(row);
-    const wanted = wantedListeners(row);
+    const wanted = wantedListeners(row, this.#isYielding);
     for (const [key, listener] of port.listeners) if (!wanted.has(key)) close(port, key, listener);
     await Promise.all([...wanted].filter(([key]) => !port.listeners.has(key)).map(([, at]) => this.#open(port, at)));
   }
@@ -95,8 +101,8 @@ export class DataPath {
     this.#reportedFailures.add(`${id} ${key}`);
     const retry = setTimeout(() => {
       this.#retries.delete(retry);
-      const isWanted = this.#ports.get(id) === port && wantedListeners(port.row).has(key) && !port.listeners.has(key);
-      if (isWanted) void this.#open(port, at);
+      const isWanted = this.#ports.get(id) === port && wantedListeners(port.row, this.#isYielding).has(key);
+      if (isWanted && !port.listeners.has(key)) void this.#open(port, at);
     }, RETRY_MS).unref();
     this.#retries.add(retry);
   }
@@ -106,8 +112,8 @@ export class DataPath {
  * If there are no endpoints, nothing listens, so that the kernel refuses connections at once (ECONNREFUSED).
  * kube-proxy's REJECT rule does the same. Clients can then fail over immediately, instead of waiting for a response.
  */
-function wantedListeners(row: ProxyRow): Map<string, ListenAddress> {
-  const served = row.listen.filter((at) => endpointsFor(row, at, "").length > 0);
+function wantedListeners(row: ProxyRow, isYielding: boolean): Map<string, ListenAddress> {
+  const served = row.listen.filter((at) => !(isYielding && at.yields) && endpointsFor(row, at, "").length > 0);
   return new Map(served.map((at) => [addressKey(at), at]));
 }
 

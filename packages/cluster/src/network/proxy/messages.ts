@@ -9,6 +9,8 @@ export interface ListenAddress extends Address {
    * 127.0.0.1:5555, which another program may use.
    */
   readonly optional: boolean;
+  /** Whether a port-forward may take this address: the port that a load balancer has on 127.0.0.1. */
+  readonly yields?: true;
   /** For externalTrafficPolicy: Local. Connections only go to endpoints on this node. */
   readonly node?: string;
   /** For internalTrafficPolicy: Local. Connections only go to endpoints on the client's node. */
@@ -44,6 +46,8 @@ export type ToWorker =
       readonly removed: readonly string[];
     }
   | { readonly type: "ingress"; readonly sequence: number; readonly table: IngressTable }
+  /** Stops listening at the addresses that yield, or begins again. Open connections go on. */
+  | { readonly type: "yield"; readonly sequence: number; readonly isYielding: boolean }
   | { readonly type: "stop" };
 
 export type FromWorker =

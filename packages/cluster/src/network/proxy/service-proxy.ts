@@ -23,8 +23,19 @@ export interface ServiceProxyOptions {
 export interface ServiceProxy {
   /** The worker thread that forwards traffic. It also serves the Ingress. */
   readonly thread: Pick<DataPathThread, "serveIngress" | "onFrontend">;
+  /**
+   * Frees the ports that load balancers and the Ingress have on 127.0.0.1, for `YIELD_MS`. Resolves once they are free.
+   *
+   * `kubectl port-forward` binds its local port right after the API server has accepted its connection, and never says
+   * which port that is. If 127.0.0.1 is taken, it is content with `[::1]`, and clients then reach the load balancer
+   * instead of the pod. So all such ports are offered. Each is taken back once it is free after that time.
+   */
+  yieldLoopback(): Promise<void>;
   stop(): Promise<void>;
 }
+
+/** kubectl needs milliseconds, unless the machine is overloaded. Meanwhile, new connections to those ports are refused. */
+const YIELD_MS = 2000;
 
 /** Does the work of kube-proxy and of a load balancer. Resolves when every present Service is served. */
 export async function startServiceProxy(options: ServiceProxyOptions): Promise<ServiceProxy> {
@@ -42,10 +53,18 @@ export async function startServiceProxy(options: ServiceProxyOptions): Promise<S
   reconciler.flush();
   await thread.settled();
   let stopped: Promise<void> | undefined;
+  let takeBack: NodeJS.Timeout | undefined;
   return {
     thread,
+    async yieldLoopback() {
+      clearTimeout(takeBack);
+      await thread.setYielding(true);
+      clearTimeout(takeBack);
+      if (!stopped) takeBack = setTimeout(() => void thread.setYielding(false), YIELD_MS);
+    },
     stop() {
       stopped ??= (async () => {
+        clearTimeout(takeBack);
         unfollow();
         await balancers.stop();
         await thread.stop();

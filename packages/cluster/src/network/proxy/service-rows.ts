@@ -77,7 +77,8 @@ function loadBalancerAddresses({ status }: Service, { port }: ServicePort, conte
   const ingress = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) =>
     ip?.startsWith("127.") ? [{ address: ip, port, optional: false }] : [],
   );
-  return context.loopbackLoadBalancer ? [...ingress, { address: "127.0.0.1", port, optional: true }] : ingress;
+  if (!context.loopbackLoadBalancer) return ingress;
+  return [...ingress, { address: "127.0.0.1", port, optional: true, yields: true }];
 }
 
 /** New connections go to ready endpoints or, if there are none, to terminating ones that still serve (KEP-1669). */

@@ -28,7 +28,10 @@ if (port) {
       process.exit(0);
     }
     if (message.type === "ingress") await gateway.apply(message.table).catch(reportError);
-    else await path.apply(message.rows, message.removed).catch(reportError);
+    else if (message.type === "yield") {
+      gateway.setYielding(message.isYielding);
+      await path.setYielding(message.isYielding).catch(reportError);
+    } else await path.apply(message.rows, message.removed).catch(reportError);
     send({ type: "applied", sequence: message.sequence });
   });
 }

@@ -1,5 +1,6 @@
 /** A frontend of the Ingress proxy: the HTTP and HTTPS servers of one address, with its routes and certificates. */
 
+import { once } from "node:events";
 import { createServer, type Server, type ServerOptions } from "node:http";
 import { createServer as createSecureServer, Server as SecureServer } from "node:https";
 import { isDeepStrictEqual } from "node:util";
@@ -19,6 +20,9 @@ const MAX_CONNECTIONS = 2048;
  */
 const timeouts: ServerOptions = { headersTimeout: 60_000, requestTimeout: 0, keepAliveTimeout: 75_000 };
 const IDLE_MS = 75_000;
+const LOOPBACK = "127.0.0.1";
+/** The pause before asking again for a port that a port-forward has taken. */
+const RETRY_MS = 1000;
 
 /** The second port is used if another program has the first one, or if this process may not open it. */
 const ports = { http: [80, 8080], https: [443, 8443] } as const;
@@ -30,6 +34,9 @@ export class Frontend {
   readonly #servers: Server[] = [];
   /** Connections that were upgraded. The server does not close them itself. */
   readonly #upgraded = new Set<{ destroy(): void }>();
+  /** The servers on 127.0.0.1, each with its port. */
+  readonly #onLoopback = new Map<Server, number>();
+  #retry: NodeJS.Timeout | undefined;
   #config: IngressFrontend;
   #isClosed = false;
 
@@ -51,13 +58,30 @@ export class Frontend {
 
   /** Opens the listeners: http and https on each host, each on the first available port. Returns their URLs. */
   async listen(): Promise<string[]> {
-    const hosts = [this.#config.address, ...(this.#config.isOnLoopback ? ["127.0.0.1"] : [])];
+    const hosts = [this.#config.address, ...(this.#config.isOnLoopback ? [LOOPBACK] : [])];
     const opened = hosts.flatMap((host) => [this.#open(host, "http"), this.#open(host, "https")]);
     return (await Promise.all(opened)).filter((url) => url !== undefined);
   }
 
+  /** Gives up its ports on 127.0.0.1, or takes them back once they are free. */
+  setYielding(isYielding: boolean): void {
+    clearInterval(this.#retry);
+    if (isYielding) {
+      for (const server of this.#onLoopback.keys()) if (server.listening) server.close();
+      return;
+    }
+    const takeBack = (): void => {
+      const closed = [...this.#onLoopback].filter(([server]) => !server.listening);
+      if (closed.length === 0) clearInterval(this.#retry);
+      for (const [server, port] of closed) void tryListen(server, LOOPBACK, port);
+    };
+    this.#retry = setInterval(takeBack, RETRY_MS).unref();
+    takeBack();
+  }
+
   close(): void {
     this.#isClosed = true;
+    clearInterval(this.#retry);
     for (const server of this.#servers.splice(0)) {
       server.close();
       server.closeAllConnections();
@@ -72,6 +96,7 @@ export class Frontend {
       if (isOpen && this.#isClosed) server.close();
       if (!isOpen || this.#isClosed) continue;
       this.#servers.push(server);
+      if (host === LOOPBACK) this.#onLoopback.set(server, port);
       const actual = actualAddress({ address: host, port }) ?? { address: host, port };
       return `${scheme}://${actual.address}${actual.port === ports[scheme][0] ? "" : `:${actual.port}`}`;
     }
@@ -87,6 +112,8 @@ export class Frontend {
       upstreams: this.#upstreams,
       route: (request) => route(this.#config.routes, request),
     };
+    // `tryListen` sees a refused port. A failure to accept one connection must not end the server.
+    server.on("error", () => {});
     server.maxConnections = MAX_CONNECTIONS;
     server.setTimeout(IDLE_MS);
     server.on("request", (request, response) => forward(listener, request, response));
@@ -99,7 +126,7 @@ export class Frontend {
 }
 
 const tryListen = (server: Server, host: string, port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    server.once("error", () => resolve(false));
-    server.listen({ host, port, exclusive: true }, () => resolve(true));
-  });
+  once(server.listen({ host, port, exclusive: true }), "listening").then(
+    () => true,
+    () => false,
+  );

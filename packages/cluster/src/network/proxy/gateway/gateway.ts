@@ -23,6 +23,10 @@ export class Gateway {
     await Promise.all(frontends.map((frontend) => this.#addOrUpdate(frontend)));
   }
 
+  setYielding(isYielding: boolean): void {
+    for (const frontend of this.#frontends.values()) frontend.setYielding(isYielding);
+  }
+
   stop(): void {
     for (const [address, frontend] of this.#frontends) this.#close(address, frontend);
     this.#upstreams.stop();
