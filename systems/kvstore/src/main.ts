@@ -9,13 +9,14 @@ const EXIT_CODES = { connection: 3, "bad-config": 2, config: 2 };
 
 /** Runs the command line and sets the process's exit code; never rejects. */
 export async function main(argv: readonly string[] = process.argv.slice(2)): Promise<void> {
-  const isServer = argv[0] === "server" || (argv[0] === "backups" && argv[1] === "agent");
+  const isServer = argv[0] === "server" || argv[0] === "redis-server" || (argv[0] === "backups" && argv[1] === "agent");
   await runProgram({
     name: "kvstore",
     exitCodes: EXIT_CODES,
     isServer,
     run: async () => {
       if (argv[0] === "server") return server(argv.slice(1));
+      if (argv[0] === "redis-server") return redisServer(argv.slice(1));
       return argv[0] === "backups" ? backups(argv.slice(1)) : (await import("./cli/program.ts")).runProgram(argv);
     },
   });
@@ -30,6 +31,11 @@ async function server(argv: readonly string[]): Promise<undefined> {
   if (argv.includes("--help") || argv.includes("-h")) return printServerHelp();
   const { runServer } = await import("./node/run.ts");
   await runServer(argv);
+}
+
+async function redisServer(argv: readonly string[]): Promise<undefined> {
+  const { runRedisStandIn } = await import("./node/redis-stand-in.ts");
+  await runRedisStandIn(argv);
 }
 
 async function printServerHelp(): Promise<undefined> {

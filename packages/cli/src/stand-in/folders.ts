@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { CliError } from "../errors.ts";
 import { programsRoot } from "../home.ts";
 
-/** Which stand-ins a guide needs. For minikube, `minikube docker-env` adds that of docker, as in the guides. */
+/** Which stand-ins a guide needs. The real docker would build an image, and push it to a registry. */
 const needed: Readonly<Record<string, readonly string[]>> = {
-  minikube: ["minikube"],
+  minikube: ["minikube", "docker"],
   kind: ["kind", "docker"],
   gcloud: ["gcloud", "docker"],
 };

@@ -54,6 +54,29 @@ describe("the files of an image", () => {
   });
 });
 
+describe("the image redis on a machine without redis-server", () => {
+  const kvstore = { command: ["node", "/opt/kvstore.js"], pathDirs: ["/opt/bin"], hostDirs: ["/opt"] };
+  const bare = { ...options, hostPath: "" };
+
+  it("gets kvstore as a stand-in, and keeps the image's command and folder", () => {
+    const table = { system: (name) => (name === "kvstore" ? kvstore : undefined) };
+    const { program, path, standIn } = resolveImage("redis:7-alpine", { ...bare, table });
+    expect(standIn).toEqual({ program: kvstore, message: expect.stringContaining("kvstore stands in") });
+    expect(path).toBe("/opt/bin:/programs:/applets:/programs/stand-ins");
+    expect(program).toMatchObject({ workingDir: "/data", hostDirs: expect.arrayContaining(["/opt"]) });
+    const lineOf = (...args) => commandLine({ name: "main", args }, program).join(" ");
+    expect([lineOf(), lineOf("--port", "1"), lineOf("a.conf"), lineOf("sh")]).toEqual([
+      "redis-server",
+      "redis-server --port 1",
+      "redis-server a.conf",
+      "sh",
+    ]);
+  });
+
+  it("fails with advice in a cluster that has no systems", () =>
+    expect(() => resolveImage("redis", bare)).toThrow("redis-server, which is not on PATH"));
+});
+
 describe("well-known images", () => {
   it.each(Object.entries(wellKnownImages))("%s has a command", (_, row) => {
     expect(commandLine({ name: "main" }, row).length).toBeGreaterThan(0);

@@ -3,7 +3,7 @@
  * every container's PATH.
  */
 
-import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { compiledPath } from "@coracle/base/threads";
 import { tryReadFile } from "../host-files.ts";
@@ -63,9 +63,19 @@ at=$(coracle-port find "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT") ||
 set -- --server "https://$at" "$@"; fi`,
 };
 
+/** For what the image `redis` contains. They are last on its PATH, so only those run that this machine lacks. */
+const standInScripts: Readonly<Record<string, string>> = {
+  // The last `--bind` option wins.
+  "redis-server": `exec kvstore redis-server "$@" --bind "\${CORACLE_POD_IP:-127.0.0.1}"`,
+  "redis-cli": 'echo "redis-cli is not installed on this machine, and has no stand-in." >&2; exit 127',
+};
+
+export const standInsOf = (programsFolder: string): string => join(programsFolder, "stand-ins");
+
 /** Creates the programs in `folder` and returns it. */
 export function linkBuiltInPrograms(folder: string, hostPath: string): string {
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(standInsOf(folder), { recursive: true });
+  for (const [name, text] of Object.entries(standInScripts)) writeScript(join(standInsOf(folder), name), text);
   const main = compiledPath("../programs/main.js", import.meta.url);
   const execImitation = (name: string): string => `exec ${[process.execPath, main, name].map(quote).join(" ")} "$@"`;
   for (const name of nodePrograms) writeScript(join(folder, name), execImitation(name));
@@ -79,6 +89,8 @@ export function linkBuiltInPrograms(folder: string, hostPath: string): string {
     const program = findProgram(name, hostPath);
     const preparation = `if [ "$CORACLE_PORTS" ]; then\n${translation}\nelif [ "$CORACLE_POD_IP" ]; then\n${podAddressScripts[name] ?? ":"}\nfi`;
     if (program) writeScript(join(folder, name), `${preparation}\nexec ${quote(program)} "$@"`);
+    // The program may have been uninstalled since the last start.
+    else rmSync(join(folder, name), { force: true });
   }
   // Without a UTS namespace, the real `hostname` would print the machine's name.
   const hostname = findProgram("hostname", hostPath) ?? "false";

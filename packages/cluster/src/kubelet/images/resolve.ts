@@ -1,10 +1,11 @@
 /** Finds the local program that runs in place of a container image. */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
+import { lookup } from "@coracle/base";
 import type { Container } from "kubernetes-types/core/v1.js";
 import { ContainerError } from "../errors.ts";
 import { linkApplets } from "./applets.ts";
-import { linkBuiltInPrograms } from "./built-in-programs.ts";
+import { linkBuiltInPrograms, standInsOf } from "./built-in-programs.ts";
 import { findProgram } from "./find-program.ts";
 import { type ImageReference, parseImage } from "./reference.ts";
 import { isPlausibleTag } from "./tags.ts";
@@ -15,6 +16,14 @@ import { wellKnownImages } from "./well-known.ts";
 export interface ResolvedImage {
   readonly program: Program;
   readonly path: string;
+  readonly standIn?: StandIn;
+}
+
+/** A workspace program that runs in place of one that this machine lacks. */
+export interface StandIn {
+  readonly program: Program;
+  /** Says so to the user. */
+  readonly message: string;
 }
 
 export interface ImageOptions {
@@ -23,6 +32,7 @@ export interface ImageOptions {
   readonly applets: string;
   /** The folder of Coracle's imitations of programs such as wget and nc. */
   readonly programs: string;
+  /** Where this machine's programs are. */
   readonly hostPath: string;
 }
 
@@ -59,11 +69,17 @@ function resolveWellKnown(image: string, { name, tag }: ImageReference, options:
   if (known === undefined) {
     throw new ContainerError("ErrImagePull", `image "${image}" maps to no program on this machine: ${hint}`);
   }
-  const { needs, prefersApplets = false, newest, tagVariable, ...others } = known;
+  const { needs, standIn: _, prefersApplets = false, newest, tagVariable, ...others } = known;
   const env = tagVariable && tag ? { ...others.env, [tagVariable]: tag } : others.env;
   const program = { ...others, ...(env && { env }), executable: needs };
   if (tag !== undefined && !isPlausibleTag(tag, newest)) {
     throw new ContainerError("ErrImagePull", `${image}: not found: no such tag as far as this cluster knows; ${hint}`);
+  }
+  const standIn = standInFor(name, options);
+  if (standIn) {
+    const { pathDirs = [], hostDirs = [] } = standIn.program;
+    const { path, ...resolved } = withPath({ ...program, pathDirs, hostDirs }, prefersApplets, options);
+    return { ...resolved, path: `${path}:${standInsOf(options.programs)}`, standIn };
   }
   const resolved = withPath(program, prefersApplets, options);
   if (findProgram(needs, resolved.path) === undefined) {
@@ -75,10 +91,17 @@ function resolveWellKnown(image: string, { name, tag }: ImageReference, options:
   return resolved;
 }
 
+/** Undefined if the well-known image of this name has none, or needs none on this machine. */
+export function standInFor(name: string, { table, hostPath }: ImageOptions): StandIn | undefined {
+  const { needs = "", standIn } = lookup(wellKnownImages, name) ?? {};
+  const program = standIn && findProgram(needs, hostPath) === undefined ? table.system(standIn) : undefined;
+  return program && { program, message: `This machine has no ${needs}, so ${standIn} stands in for it` };
+}
+
 /** Builds the container's PATH. The imitations precede the host's programs, since they use the cluster's DNS. */
 function withPath(program: Program, prefersApplets: boolean, options: ImageOptions): ResolvedImage {
   const { applets, programs, hostPath } = options;
-  const host = [...hostPath.split(":"), ...standardPath].filter(Boolean);
+  const host = hostPath.split(":").filter(Boolean);
   const tools = prefersApplets ? [applets, ...host] : [...host, applets];
   const path = [...new Set([...(program.pathDirs ?? []), programs, ...tools])].join(":");
   return {
@@ -101,6 +124,7 @@ function withLocalExecutable([file = "", ...rest]: readonly string[], { executab
  */
 export function commandLine({ command, args }: Container, program: Program): readonly string[] {
   if (command?.length) return [...withLocalExecutable(command, program), ...(args ?? [])];
+  if (program.flagsGoTo && args && /^-|\.conf$/.test(args[0] ?? "")) return [program.flagsGoTo, ...args];
   const line = [...program.command, ...(args?.length ? args : (program.args ?? []))];
   if (line.length === 0) throw new ContainerError("CreateContainerError", "Error: no command specified");
   return line;
@@ -108,7 +132,7 @@ export function commandLine({ command, args }: Container, program: Program): rea
 
 /** The options for resolving images. Creates the folders of programs below the cluster's folder. */
 export async function imageOptions(dir: string, table: ImageTable): Promise<ImageOptions> {
-  const hostPath = process.env.PATH ?? "";
+  const hostPath = [process.env.PATH ?? "", ...standardPath].join(":");
   const applets = await linkApplets(join(dir, "applets"));
   return { table, applets, programs: linkBuiltInPrograms(join(dir, "programs"), hostPath), hostPath };
 }

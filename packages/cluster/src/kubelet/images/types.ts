@@ -6,6 +6,8 @@ export interface Program {
   readonly executable?: string;
   /** The image's CMD: the arguments if the container sets neither command nor args. */
   readonly args?: readonly string[];
+  /** The program that gets `args` which begin with a flag or a `.conf` file, as the entry point of `redis` has it. */
+  readonly flagsGoTo?: string;
   /** Folders to put in front of PATH, so that commands such as `kvstore` are found. */
   readonly pathDirs?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;

@@ -7,6 +7,8 @@ import type { Program } from "./types.ts";
 export interface WellKnownImage extends Program {
   /** The program that must be on PATH. */
   readonly needs: string;
+  /** The workspace program that does the work of `needs` if this machine lacks that: `STAND_IN NEEDS ARGS...`. */
+  readonly standIn?: string;
   /** Busybox's tools come before the host's, as in the image itself. */
   readonly prefersApplets?: boolean;
   /** The highest major version that exists. A higher one counts as mistyped, and its pull fails. */
@@ -60,6 +62,8 @@ export const wellKnownImages: Readonly<Record<string, WellKnownImage>> = {
   perl: { needs: "perl", command: [], args: ["perl", "-de0"], newest: 5, user: 0 },
   redis: {
     needs: "redis-server",
+    standIn: "kvstore",
+    flagsGoTo: "redis-server",
     command: [],
     args: ["redis-server"],
     ownDirs: ["/data"],

@@ -46,7 +46,13 @@ const homeOf = (): string => process.env.HOME ?? "/";
 /** Throws ContainerError with the reason ErrImagePull or CreateContainerConfigError. */
 export async function containerSpec(container: Container, context: SpecContext): Promise<ContainerSpec> {
   const { host, pod, podIP, volumes } = context;
-  await host.options.images.pull?.(resolveFor(container, host).program);
+  const { program: wanted, standIn } = resolveFor(container, host);
+  await host.options.images.pull?.(standIn?.program ?? wanted);
+  if (standIn) {
+    const { namespace = "", name = "", uid = "" } = pod.metadata ?? {};
+    const about = { apiVersion: "v1", kind: "Pod", namespace, name, uid };
+    host.options.recordEvent(about, "Normal", "StandIn", standIn.message, "kubelet");
+  }
   const { program, path } = resolveFor(container, host);
   const addresses = { podIP, hostIP: host.hostIP(pod) };
   const files = await readEnvFiles(container, volumes);

@@ -5,7 +5,7 @@ import type { Container, Pod } from "kubernetes-types/core/v1.js";
 import { ContainerError } from "../errors.ts";
 import { findProgram } from "../images/find-program.ts";
 import { parseImage } from "../images/reference.ts";
-import { commandLine, type ImageOptions, resolveImage } from "../images/resolve.ts";
+import { commandLine, type ImageOptions, resolveImage, standInFor } from "../images/resolve.ts";
 import { POD_NETWORK_MODES, type PodNetworkMode } from "../options.ts";
 
 const ANNOTATION = "coracle.dev/pod-network";
@@ -39,7 +39,7 @@ function kindOf(pod: Pod, container: Container, images: ImageOptions): "node" | 
   const { name = "", repository = "" } = parseImage(image) ?? {};
   const { extra, system } = images.table;
   if (extra?.[image] ?? extra?.[repository]) return runsNodeJs(container, images) ? "node" : "server";
-  if (name === "node" || system(name)) return "node";
+  if (name === "node" || system(name) || standInFor(name, images)) return "node";
   const isStateful = pod.metadata?.ownerReferences?.some(({ kind }) => kind === "StatefulSet");
   return SERVER_IMAGES.has(name) || (isStateful && STATEFUL_SERVER_IMAGES.has(name)) ? "server" : "other";
 }
