@@ -43,7 +43,7 @@ function addedText({ id, spec, status }: FaultReport): string {
   const done = `${spec.kind} is done${affectedText}.${caveat}${status?.damage ? `\n${damageText(status.damage)}` : ""}`;
   if (status?.phase === "Over") return done;
   if (status?.damage)
-    return `${done}\nThe damaged pod no longer counts as an intact copy. Once it is repaired: coracle fault clear ${id}`;
+    return `${done}\nThe damaged pod counts as no intact copy until it reports its repair. If its program makes no such reports: coracle fault clear ${id}`;
   const end = spec.durationMs === undefined ? "" : ` for ${spec.durationMs / 1000} s`;
   return `${id} is in force${end}${affectedText}.${caveat}\nEnd it: coracle fault clear ${id}`;
 }

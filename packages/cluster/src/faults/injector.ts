@@ -150,15 +150,14 @@ export class FaultInjector {
   #keepActive(fault: Stored<Fault>, injected: ActiveFault, durationMs: number | undefined): void {
     const { uid } = fault.metadata;
     this.#active.set(uid, injected);
-    if (durationMs === undefined) return;
-    this.#cancelTimerByFault.set(
-      uid,
-      this.#environment.clock.after(durationMs, () => this.#queue(uid, () => this.#end(fault))),
-    );
+    const end = () => this.#queue(uid, () => this.#end(fault));
+    void injected.over?.then(end);
+    if (durationMs !== undefined) this.#cancelTimerByFault.set(uid, this.#environment.clock.after(durationMs, end));
   }
 
-  /** Ends a fault whose time is over. */
+  /** Ends a fault whose time or effect is over, unless it has ended already. */
   async #end(fault: Stored<Fault>): Promise<void> {
+    if (!this.#active.has(fault.metadata.uid)) return;
     await this.#undo(fault.metadata.uid);
     const endTime = timestamp(this.#environment.clock.now());
     await this.#writeStatus(fault, { phase: "Over", endTime });

@@ -13,6 +13,8 @@ import type { FaultVolumes } from "./storage/volumes.ts";
 export interface ActiveFault {
   readonly affected: readonly string[];
   readonly damage?: readonly PodDamage[];
+  /** Resolves if the fault has no effect any more, which ends it. */
+  readonly over?: Promise<void>;
   /** Absent if the fault ends immediately, such as a kill. Idempotent. */
   readonly undo?: () => Promise<void> | void;
 }

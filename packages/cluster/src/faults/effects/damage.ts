@@ -8,6 +8,7 @@ import { DEFAULT_ARMED_MS, type faultDescriptions } from "../../machinery/fault-
 import type { Stored } from "../../machinery/types.ts";
 import { FaultError } from "../errors.ts";
 import { type Corruption, chooseFile, findDataFiles } from "../storage/corrupt.ts";
+import { watchRepair } from "../storage/repair.ts";
 import { restoreSnapshot, takeSnapshot } from "../storage/snapshot.ts";
 import { listTree, matcherOf, type TreeEntry, unsharedFiles, type Volume } from "../storage/tree.ts";
 import { keptFilesOf } from "../storage/volumes.ts";
@@ -81,7 +82,7 @@ function targetOf(settings: CommonSettings, environment: FaultEnvironment): Targ
 
 function strike(
   target: Target,
-  { registry, processes, volumes }: FaultEnvironment,
+  { registry, clock, processes, volumes }: FaultEnvironment,
   fault: FaultRef,
   damage: () => Promise<FileDamage[]>,
 ): Promise<ActiveFault> {
@@ -92,10 +93,16 @@ function strike(
     const copies = volumes.requireCopies(pod, settings.copies);
     const stopped = settings.restartCopies ? [pod, ...copies] : [pod];
     const files = await processes.whileStopped(stopped.map(refOf), damage);
+    const unmark = volumes.markDamaged(fault.name, target.volumes);
+    const repair = watchRepair({ registry, clock }, refOf(pod));
     return {
       affected: stopped.map(qualifiedNameOf),
       damage: files.map((file) => ({ pod: pod.metadata.name, ...file })),
-      undo: volumes.markDamaged(fault.name, target.volumes),
+      over: repair.done,
+      undo() {
+        repair.stop();
+        unmark();
+      },
     };
   });
 }

@@ -99,7 +99,7 @@ export class FaultVolumes {
     const paths = this.#writable(pod).map(({ hostPath }) => hostPath);
     for (const [fault, volumes] of this.#damaged)
       if (volumes.some(({ hostPath }) => paths.includes(hostPath)))
-        return `${name} was damaged by ${fault}; clear that fault once it is repaired.`;
+        return `${name} was damaged by ${fault}; that fault ends when the pod reports its repair, or when you clear it.`;
     const isReady = pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True");
     return isReady && deletionTimestamp === undefined ? undefined : `${name} is not ready.`;
   }

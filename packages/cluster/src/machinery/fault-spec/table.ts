@@ -64,7 +64,8 @@ const onOneFile = {
 export const DEFAULT_ARMED_MS = 5000;
 const armedFor = (help: string) => integer(`${help} (default ${DEFAULT_ARMED_MS})`, { min: 0, max: 600_000 });
 const WHILE_STOPPED = "kills the pod, changes its volume, and starts it again; refused for the last intact copy";
-const DAMAGE_STAYS = "the damage stays, but the pod counts as an intact copy again";
+const DAMAGE_STAYS =
+  "ends once the pod reports intact data; clearing it repairs nothing, but the pod counts as a copy again";
 const VIA_PRELOAD = "the pods' Node.js programs follow a file; pods with other programs are refused";
 const FILE_GONE = "removes the file";
 const RULE_GONE = "removes the rule";
