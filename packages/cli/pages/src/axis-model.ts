@@ -93,6 +93,40 @@ function marksOf(
   return [{ line: 0, x: x(atMs), label: `${fault} ${target}` }, ...laterMarks];
 }
 
+export interface Label {
+  readonly label: string;
+  /** Where its fault is. */
+  readonly markX: number;
+  readonly x: number;
+  readonly anchor: "start" | "end";
+  /** 0 is the lane of the faults, and higher rows are above it. */
+  readonly row: number;
+}
+
+const LETTER_WIDTH = 6.6;
+const GAP = 8;
+const LABEL_ROWS = [0, 1, 2, 3, 4, 5];
+
+/** Puts each fault's name beside it, in the lowest row that has room. A name is left out only if all rows are full. */
+export function labelsOf(marks: readonly Mark[], { left, width }: Size): Label[] {
+  const faults = marks.filter(({ label }) => label !== undefined);
+  const taken = faults.map(({ x }) => ({ row: 0, from: x, to: x }));
+  return faults.flatMap(({ x, label = "" }): Label[] => {
+    const widthPx = label.length * LETTER_WIDTH + 2 * GAP;
+    const sides = [
+      { from: x, to: x + widthPx, x: x + GAP, anchor: "start" },
+      { from: x - widthPx, to: x, x: x - GAP, anchor: "end" },
+    ] as const;
+    const place = LABEL_ROWS.flatMap((row) => sides.map((side) => ({ ...side, row }))).find(
+      ({ row, from, to }) =>
+        from >= left && to <= width && !taken.some((other) => other.row === row && other.from < to && from < other.to),
+    );
+    if (!place) return [];
+    taken.push(place);
+    return [{ label, markX: x, x: place.x, anchor: place.anchor, row: place.row }];
+  });
+}
+
 interface Point {
   readonly fromMs: number;
   readonly toMs: number;

@@ -1,6 +1,6 @@
 /** Draws the chart of a drill (a fault-injection run) that `axis-model.ts` computes. */
 import type { Counts, DrillFaultRow } from "../../src/dashboard/protocol.ts";
-import { type ChartGeometry, geometryOf, markLines, type Size } from "./axis-model.ts";
+import { type ChartGeometry, geometryOf, labelsOf, markLines, type Size } from "./axis-model.ts";
 import { type Component, h, svg } from "./dom.ts";
 
 export interface AxisValue {
@@ -41,9 +41,17 @@ function renderChart(drawing: ChartGeometry, size: Size): SVGElement {
     svg("text", { x, y, class: name }, label);
   const horizontalLine = (y: number, name: string): SVGElement =>
     svg("path", { class: name, d: `M${left},${y}H${width}` });
+  const labels = labelsOf(drawing.marks, size);
+  const above = Math.max(0, ...labels.map(({ row }) => row)) * LINE_HEIGHT;
   return svg(
     "svg",
-    { viewBox: `0 0 ${width} ${height}`, width, height, role: "img", "aria-label": "Operations per second over time" },
+    {
+      viewBox: `0 ${-above} ${width} ${height + above}`,
+      width,
+      height: height + above,
+      role: "img",
+      "aria-label": "Operations per second over time",
+    },
     ...markLines.map((name, line) => text(0, yOf(line) + 4, name)),
     ...markLines.map((_, line) => horizontalLine(yOf(line), "lane")),
     ...drawing.rates.flatMap(({ at, label }) => [horizontalLine(at, "grid"), text(0, at + 4, label)]),
@@ -60,26 +68,13 @@ function renderChart(drawing: ChartGeometry, size: Size): SVGElement {
     ...drawing.marks
       .filter(({ line }) => line === 0)
       .map(({ x }) => svg("path", { class: "fault", d: `M${x},${yOf(0)}V${bottom}` })),
+    ...labels.map(({ markX, row }) => svg("path", { class: "fault", d: `M${markX},${yOf(-row) - 4}V${yOf(0)}` })),
     ...drawing.marks.map(({ x, line }) =>
       svg("circle", { class: line === 0 ? "dot fault" : "dot", cx: x, cy: yOf(line), r: 4 }),
     ),
-    ...labels(drawing, size).map(({ x, label, anchor }) =>
-      svg("text", { class: "label", x, y: yOf(0) + 4, "text-anchor": anchor }, label),
+    ...labels.map(({ x, row, label, anchor }) =>
+      svg("text", { class: "label", x, y: yOf(-row) + 4, "text-anchor": anchor }, label),
     ),
     svg("path", { class: "edge", d: `M${left},${top}V${bottom}` }),
   );
-}
-
-const LETTER_WIDTH = 6.6;
-const GAP = 8;
-
-/** The names of the faults, where there is room for them. */
-function labels({ marks }: ChartGeometry, { width }: Size) {
-  const faults = marks.filter(({ label }) => label !== undefined);
-  return faults.flatMap(({ x, label = "" }, n) => {
-    const widthPx = label.length * LETTER_WIDTH + 2 * GAP;
-    const previousX = faults[n - 1]?.x ?? 0;
-    if (x + widthPx < (faults[n + 1]?.x ?? width)) return [{ x: x + GAP, label, anchor: "start" }];
-    return x - widthPx > previousX && n === faults.length - 1 ? [{ x: x - GAP, label, anchor: "end" }] : [];
-  });
 }

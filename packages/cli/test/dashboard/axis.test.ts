@@ -1,6 +1,6 @@
 /** The drawing of a drill on its time axis. */
 import { expect, it } from "vitest";
-import { geometryOf } from "../../pages/src/axis-model.ts";
+import { geometryOf, labelsOf } from "../../pages/src/axis-model.ts";
 import { duration, fillTemplate, timeLeft } from "../../pages/src/format.ts";
 
 const size = { width: 1_000, height: 200, left: 0, top: 100, bottom: 0 };
@@ -18,6 +18,18 @@ it("the drill chart places a fault and the events after it at their times", () =
     { line: 3, x: 560 },
   ]);
   expect(pauses).toEqual([{ x: 500, width: 60 }]);
+});
+
+it("the drill chart labels every one of several close faults, also at its edges", () => {
+  const marks = [10, 30, 50, 500, 520, 990].map((x) => ({ line: 0, x, label: "kill a-0" }));
+  expect(labelsOf(marks, size).map(({ markX, row, anchor }) => `${markX} ${row} ${anchor}`)).toEqual([
+    "10 1 start",
+    "30 2 start",
+    "50 0 start",
+    "500 0 end",
+    "520 0 start",
+    "990 0 end",
+  ]);
 });
 
 it("the drill chart stretches a short drill to its full width once that has finished", () => {

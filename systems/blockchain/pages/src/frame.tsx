@@ -31,7 +31,6 @@ export function Frame({ children }: { readonly children: ReactNode }) {
               </Link>
             ))}
           </nav>
-          <Theme />
         </div>
         <Search />
       </header>
@@ -40,6 +39,7 @@ export function Frame({ children }: { readonly children: ReactNode }) {
       <footer>
         <Status />
         <a href="/swagger-ui">API</a>
+        <Theme />
       </footer>
     </>
   );
@@ -154,7 +154,7 @@ function Theme() {
   return (
     <button
       type="button"
-      className="quiet"
+      className="theme"
       onClick={() => setTheme(next)}
       aria-label={`Colours: ${theme}. Change to ${next}`}
     >
