@@ -1,4 +1,5 @@
 /** Parses the settings of `coracle fault add`, according to the table of faults. */
+import { durationAsCount } from "@coracle/base/duration";
 import { commonParameters, faultKinds, findFaultRow, type Parameters } from "@coracle/cluster/faults";
 import { usageError } from "./errors.ts";
 
@@ -24,9 +25,13 @@ export function readSettings(kind: string, words: readonly string[]): Record<str
         `${word} is not a setting of ${kind}, which takes ${Object.keys(parameters).join(", ")}, each as name=value. See: coracle fault kinds ${kind}`,
       );
     const given = word.slice(equalsAt + 1);
-    const value = parameter.parse(given);
+    const value = parameter.parse(name.endsWith("Ms") ? withoutUnit(given) : given);
     if (!parameter.accepts(value)) throw usageError(`${name} takes ${parameter.takes}, not ${given}.`);
     return [name, value];
   });
   return Object.fromEntries(pairs);
 }
+
+/** A clock's offset can be negative. */
+const withoutUnit = (text: string): string =>
+  text.startsWith("-") ? `-${durationAsCount(text.slice(1), "ms")}` : durationAsCount(text, "ms");

@@ -11,6 +11,15 @@ it("a fault's settings are parsed into the types that the fault table declares",
   });
 });
 
+it("a fault's settings in milliseconds also take a unit", () => {
+  expect(readSettings("clock-skew", ["offsetMs=-1h", "durationMs=1m30s", "pods=2s"])).toEqual({
+    offsetMs: -3_600_000,
+    durationMs: 90_000,
+    pods: ["2s"],
+  });
+  expect(readSettings("clock-skew", ["offsetMs=-5", "durationMs=30"])).toEqual({ offsetMs: -5, durationMs: 30 });
+});
+
 it.each([
   ["sabotage", [], "There is no fault sabotage. Kinds: kill, pause"],
   ["pause", ["speed=1"], "speed=1 is not a setting of pause, which takes namespace, pods, selector, durationMs"],

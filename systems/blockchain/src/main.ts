@@ -29,7 +29,8 @@ async function backups(argv: readonly string[]): Promise<number> {
 
 async function node(argv: readonly string[], isPositional: boolean): Promise<undefined> {
   if (argv.includes("--help") || argv.includes("-h")) return printHelp();
-  const flags = isPositional ? (await import("./cli/start-node.ts")).startNodeFlags(argv) : argv;
+  const { startNodeFlags, withDataDir } = await import("./cli/start-node.ts");
+  const flags = isPositional ? startNodeFlags(argv) : withDataDir(argv);
   const { runNode } = await import("./node/run.ts");
   await runNode(flags);
 }
@@ -37,6 +38,6 @@ async function node(argv: readonly string[], isPositional: boolean): Promise<und
 async function printHelp(): Promise<undefined> {
   const [{ describeConfig }, { SETTINGS }] = await Promise.all([import("@coracle/pod"), import("./node/settings.ts")]);
   process.stdout.write(
-    `Usage: blockchain node [options]\n\nOptions, each also as an environment variable:\n${describeConfig(SETTINGS)}\n`,
+    `Usage: blockchain node [options]\n\n--data-dir DIR names the chain's folder, in place of --tree-dir and --blocks-tree. Wallets stay at --wallet-file.\n\nOptions, each also as an environment variable:\n${describeConfig(SETTINGS)}\n`,
   );
 }

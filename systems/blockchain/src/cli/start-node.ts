@@ -2,6 +2,7 @@
  * `startnode <miner> <webserver> <peers… or local> -- <mining address>`: starts a node with positional arguments
  * instead of settings.
  */
+import { basename, dirname, resolve } from "node:path";
 import { BlockchainError } from "../errors.ts";
 
 const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = { yes: true, no: false, true: true, false: false };
@@ -27,4 +28,19 @@ function parseBoolean(parameter: string, word: string | undefined): boolean {
   const value = BOOLEAN_WORDS[word?.toLowerCase() ?? ""];
   if (value === undefined) throw new BlockchainError("config", `${parameter}: say yes or no, not ${word ?? "nothing"}`);
   return value;
+}
+
+/**
+ * Replaces `--data-dir DIR` by the two settings that name this folder, so that it is the one that the client commands
+ * mean by the flag. It is no setting itself: a `DATA_DIR` in an existing deployment must not move its chain.
+ */
+export function withDataDir(argv: readonly string[]): readonly string[] {
+  return argv.flatMap((word, at) => {
+    if (word === "--data-dir" && at < argv.length - 1) return [];
+    const given = argv[at - 1] === "--data-dir" ? word : /^--data-dir(?:=(.*))?$/s.exec(word)?.slice(1).join("");
+    if (given === undefined) return [word];
+    if (given === "" || given.startsWith("--")) throw new BlockchainError("config", "--data-dir: a folder is missing");
+    const dir = resolve(given);
+    return [`--tree-dir=${dirname(dir)}`, `--blocks-tree=${basename(dir)}`];
+  });
 }

@@ -1,9 +1,17 @@
 import { describe, expect, it } from "vitest";
-import { startNodeFlags } from "../../src/cli/start-node.ts";
+import { startNodeFlags, withDataDir } from "../../src/cli/start-node.ts";
 import { rateText } from "../../src/cli/status.ts";
 import { externalHost, hostPort, nodesToDial } from "../../src/node/addresses.ts";
 import { readiness } from "../../src/node/health.ts";
 import { miningPolicy, miningSetting, noMining } from "../../src/node/mining.ts";
+
+it("node --data-dir names the folder in which the client commands look for the cookie", () => {
+  const flags = ["--tree-dir=/a", "--blocks-tree=b", "--prune", "0"];
+  expect(withDataDir(["--data-dir", "/a/b/", "--prune", "0"])).toEqual(flags);
+  expect(withDataDir(["--data-dir=/a/b", "--prune", "0"])).toEqual(flags);
+  for (const argv of [["--data-dir"], ["--data-dir="], ["--data-dir", "--prune"]])
+    expect(() => withDataDir(argv)).toThrow("a folder is missing");
+});
 
 describe("startnode", () => {
   it("maps its options to the node's settings", () => {
