@@ -35,11 +35,14 @@ const threadUrl = compiledUrl("./witness-worker.js", import.meta.url);
 
 /** A new thread spends half a second on loading and compiling, more than a full batch of payments then takes. */
 const IDLE_MS = 30_000;
+/** A smaller witness after a pause shows a nearly idle chain. The thread then ends at once, which returns its memory. */
+const BUSY_BYTES = 256 << 10;
 
 /** Creates the witnesses of one chain on a thread that stays while they follow each other closely. */
 export class WitnessThread {
   readonly #thread: JobThread<WitnessJob, WitnessAnswer>;
   readonly #serially = createSerialQueue();
+  #answeredAt = Number.NEGATIVE_INFINITY;
 
   constructor({ dir, config }: WitnessChain) {
     this.#thread = new JobThread(() => new Worker(threadUrl, { workerData: { dir, config } }), { idleMs: IDLE_MS });
@@ -57,6 +60,7 @@ export class WitnessThread {
 
   async #make(request: WitnessRequest, signal?: AbortSignal): Promise<Bytes> {
     signal?.throwIfAborted();
+    const followsClosely = performance.now() - this.#answeredAt < IDLE_MS;
     const stop = new Int32Array(new SharedArrayBuffer(4));
     let ended: Promise<void> | undefined;
     const cancel = () => {
@@ -68,7 +72,9 @@ export class WitnessThread {
     const answer = await this.#thread.call({ ...request, stop });
     signal?.removeEventListener("abort", cancel);
     await ended;
-    if (!("witness" in answer && answer.isReusable)) await this.#thread.end();
+    this.#answeredAt = performance.now();
+    const stays = "witness" in answer && answer.isReusable && (followsClosely || answer.witness.length >= BUSY_BYTES);
+    if (!stays) await this.#thread.end();
     signal?.throwIfAborted();
     if (answer instanceof ThreadError) throw new EvmError("corrupt", "The thread that makes witnesses has ended.");
     if (answer instanceof Error) throw answer;

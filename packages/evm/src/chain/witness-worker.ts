@@ -16,11 +16,8 @@ import { ChainStore } from "./store.ts";
 import type { WitnessAnswer, WitnessChain, WitnessJob } from "./witness-thread.ts";
 
 const MAX_BYTES = 256 * 1024 * 1024;
-/**
- * The thread stays after witnesses of these sizes. After a smaller one the chain is nearly idle, and a larger one leaves
- * much garbage: either way, its memory is worth more than the time to start again.
- */
-const REUSE_BYTES = { min: 256 << 10, max: 16 << 20 };
+/** A larger witness leaves so much garbage that the thread's memory is worth more than the time to start again. */
+const MAX_REUSE_BYTES = 16 << 20;
 
 const { dir, config } = workerData as WitnessChain;
 const forks = ForkSchedule.from(config);
@@ -34,7 +31,7 @@ async function answer({ maxBytes = MAX_BYTES, rebuild, stop, ...range }: Witness
   const make = (states: StateStore) => encodeWitness(makeWitness({ chain, states }, range, { forks, maxBytes }));
   try {
     const witness = make(states);
-    return { witness, isReusable: witness.length >= REUSE_BYTES.min && witness.length <= REUSE_BYTES.max };
+    return { witness, isReusable: witness.length <= MAX_REUSE_BYTES };
   } catch (error) {
     if (!(error instanceof EvmError)) throw error;
     const { code, message } = error;

@@ -182,6 +182,19 @@ it("a witness thread stays after a busy block, sees later blocks, and ends when 
   expect(worker.threadId).toBe(-1);
 }, 60_000);
 
+it("a witness thread ends after a lone small witness, and stays once small ones follow each other", async () => {
+  const onWorker = vi.fn();
+  process.on("worker", onWorker);
+  const thread = new WitnessThread({ dir: rig.dir, config: rig.genesis.config });
+  for (let round = 0; round < 3; round++) {
+    const { number } = rig.mine();
+    expect(rig.check(decodeWitness(await thread.make({ first: number, last: number })))).toBe(rig.rootAt(number));
+  }
+  process.off("worker", onWorker);
+  await thread.stop();
+  expect(onWorker).toHaveBeenCalledTimes(2);
+}, 60_000);
+
 it("a witness can be made for blocks whose state was pruned, by rebuilding that state", async () => {
   const old = await startChain("prague", { history: 2 });
   const rebuild = { dir: join(old.dir, "rebuilt"), genesis: old.genesis };
