@@ -1,5 +1,6 @@
 /** The leader's task that moves coins between Bitcoin and the rollup. */
 import { setImmediate } from "node:timers/promises";
+import { pause } from "@coracle/base/async";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";
 import { activationIn } from "../records/activation.ts";
@@ -54,6 +55,9 @@ export interface CustodyConfig {
   readonly requiresChecks: boolean;
 }
 
+/** Each round asks the Bitcoin node several times, and a busy rollup changes with every transaction. */
+const MIN_PAUSE_MS = 1_000;
+
 /** Mints coins for deposits, and pays withdrawals on Bitcoin. */
 export const createBridge = (options: BridgeOptions): LeaderTask => ({
   name: "bridge",
@@ -93,7 +97,7 @@ export const createBridge = (options: BridgeOptions): LeaderTask => ({
         if (!current || current.custody !== custody) current = { custody, bridge: open(custody) };
         if (await current.bridge.round()) continue;
         onWorking?.();
-        await term.nextChange(everyMs);
+        await Promise.all([term.nextChange(everyMs), pause(Math.min(everyMs, MIN_PAUSE_MS), signal)]);
       }
     } catch (error) {
       if (!signal.aborted) throw error;

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect } from "vitest";
 import { undoAbove } from "../../src/bridge/connect-block.ts";
 import { firstNeededHeight, legacyCursorChange } from "../../src/bridge/cursors.ts";
@@ -95,6 +96,15 @@ it("the status stops reporting a Bitcoin outage once the bridge works again", as
   await expect.poll(reasons, { timeout: 10_000 }).toEqual(["No Bitcoin node answers."]);
   bitcoin.isUnavailable = false;
   await expect.poll(reasons, { timeout: 10_000 }).toEqual([]);
+});
+
+it("a rollup that changes all the time gets at most one round of the bridge a second", async ({ fixture }) => {
+  await fixture.stop();
+  const term = fixture.term.next();
+  const roundsAt: number[] = [];
+  const onWorking = () => roundsAt.push(performance.now()) === 2 && term.end();
+  await createBridge({ bitcoin: fixture.bitcoin }).run({ ...term, nextChange: () => setImmediate() }, onWorking);
+  expect(roundsAt[1] - roundsAt[0]).toBeGreaterThan(900);
 });
 
 it("with validation against Bitcoin on, the status names the account to pay when a reorg has removed a credited deposit", async ({
