@@ -103,8 +103,15 @@ async function blocksAbove(bitcoin: BlockSource, base: BlockRef, top: number): P
 /**
  * Yields the updates up to the tip, each with one block at most. Small blocks are fetched together, since every step
  * costs several calls besides those for its blocks.
+ *
+ * After each step it waits until the caller's `store` is on disk. Small blocks come faster than a disk commits, so the
+ * writes of a long catch-up would pile up in memory.
  */
-export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): AsyncGenerator<ChainUpdate> {
+export async function* blockByBlock(
+  bitcoin: BlockSource,
+  start: BlockLocator,
+  store?: { flush?(): Promise<void> },
+): AsyncGenerator<ChainUpdate> {
   for (let locator = start, count = 1; ; ) {
     const step = await nextBlocks(bitcoin, locator, count);
     const { undoneAbove, blocks } = step;
@@ -120,6 +127,7 @@ export async function* blockByBlock(bitcoin: BlockSource, start: BlockLocator): 
       locator = extendLocator(locator, block);
       yield { blocks: [block], locator };
     }
+    await store?.flush?.();
     const largest = Math.max(...blocks.map(({ bytes }) => bytes.length));
     count = Math.min(MAX_BLOCKS, Math.ceil(STEP_BYTES / largest));
   }

@@ -62,7 +62,7 @@ export interface StoredDeposit {
 
 export const PREFIX = "check/";
 
-export type CheckerStore = Pick<RecordStore, "get" | "list" | "write">;
+export type CheckerStore = Pick<RecordStore, "get" | "list" | "write"> & Partial<Pick<RecordStore, "flush">>;
 
 /** The part of a store that belongs to the checker. */
 export const checkerStoreIn = (store: CheckerStore): CheckerStore => ({
@@ -72,6 +72,7 @@ export const checkerStoreIn = (store: CheckerStore): CheckerStore => ({
     for (const [name, value] of store.list(PREFIX + prefix, within)) yield [name.slice(PREFIX.length), value];
   },
   write: (changes) => store.write(changes.map(([name, value]) => [PREFIX + name, value])),
+  flush: async () => store.flush?.(),
 });
 
 export const depositKeyOf = (to: Address, gwei: bigint): string => `${toHex(to)}/${gwei}`;

@@ -74,7 +74,7 @@ export async function readToTip(options: ReadOptions, onChange: () => void): Pro
     onChange();
   };
   if (!savedLocator) await applyAndNotify({ blocks: [], locator });
-  for await (const step of blockByBlock(bitcoin, locator)) await applyAndNotify(step);
+  for await (const step of blockByBlock(bitcoin, locator, store)) await applyAndNotify(step);
 }
 
 async function applyUpdate({ store, activation, chainId, yieldNow }: ReadOptions, step: ChainUpdate): Promise<void> {

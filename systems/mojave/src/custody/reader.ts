@@ -152,7 +152,7 @@ export class VaultReader {
   async update(): Promise<void> {
     const { journal } = this;
     journal.position ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position)) {
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position, journal)) {
       if (undoneAbove !== undefined) this.#undoAbove(undoneAbove);
       for (const block of blocks) if (block.height >= this.#fromHeight) this.#applyBlock(block);
       journal.save(locator);

@@ -9,7 +9,7 @@ import { randomUUID } from "node:crypto";
 import { deserialize, serialize } from "node:v8";
 import type { RecordChange, RecordStore } from "./records.ts";
 
-export type JournalStore = Pick<RecordStore, "get" | "write">;
+export type JournalStore = Pick<RecordStore, "get" | "write"> & Partial<Pick<RecordStore, "flush">>;
 
 interface Head<Position> {
   readonly identity: string;
@@ -102,6 +102,11 @@ export class Journal<Entry, Position> {
       changes.push([this.#nameOf(index), index < count ? serialize(this.get(index)) : undefined]);
     this.#store.write(changes);
     [this.#storedCount, this.#keptCount, this.#unsaved.length] = [count, count, 0];
+  }
+
+  /** Resolves once all that was saved is on disk. */
+  async flush(): Promise<void> {
+    await this.#store?.flush?.();
   }
 
   /** Stores a result of the first entries, which saves going through them at the next start. Call `save` first. */

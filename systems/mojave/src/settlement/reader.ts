@@ -110,7 +110,7 @@ export class CommitmentReader {
   async update(): Promise<void> {
     const journal = this.#transactions;
     journal.position ??= await startLocator(this.#bitcoin, this.#fromHeight);
-    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position)) {
+    for await (const { undoneAbove, blocks, locator } of blockByBlock(this.#bitcoin, journal.position, journal)) {
       const [block] = blocks;
       // This may fail, so it comes before any change.
       const takeovers = block ? await this.#signedTakeovers(block) : [];

@@ -1,6 +1,12 @@
 import { expect, it } from "vitest";
 import { type BlockLocator, blockByBlock, confirmed, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
+import { checkerStoreIn } from "../../src/checks/accounting.ts";
+import { readToTip } from "../../src/checks/bitcoin.ts";
+import { VaultReader } from "../../src/custody/reader.ts";
+import { Journal } from "../../src/records/journal.ts";
+import { CommitmentReader } from "../../src/settlement/reader.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
+import { memoryRecords } from "../support/records.ts";
 
 const locator: BlockLocator = [
   { height: 101, hash: "b" },
@@ -31,6 +37,29 @@ it("catching up on small blocks yields each confirmed one, with fewer than two R
     found.push([...blocks.map(({ height }) => height), locator[0].height]);
   expect(found).toEqual(Array.from({ length: 96 }, (_, n) => [n + 1, n + 1]));
   expect(bitcoin.asked - before).toBeLessThan(2 * 96);
+});
+
+const READERS = {
+  commitments: (bitcoin, disk) =>
+    new CommitmentReader(bitcoin, { chainId: 1n, sequencer: undefined }, 0, new Journal(disk)).update(),
+  "the vault": (bitcoin, disk) => new VaultReader(bitcoin, Uint8Array.of(1), 0, new Journal(disk)).update(),
+  deposits: (bitcoin, disk) => {
+    const activation = { script: "0x01", start: 0, from: 0 } as never;
+    const options = { store: checkerStoreIn(disk), activation, bitcoin, chainId: 1n, yieldNow: async () => {} };
+    return readToTip(options, () => {});
+  },
+};
+
+it.each(Object.entries(READERS))("the reader of %s waits for the disk while it catches up", async (_, read) => {
+  const { bitcoin } = await minedChain(100);
+  const records = memoryRecords();
+  const unflushed = [0];
+  const write = (changes) => {
+    unflushed[0]++;
+    records.write(changes);
+  };
+  await read(bitcoin, { ...records, write, flush: async () => void unflushed.unshift(0) });
+  expect(Math.max(...unflushed)).toBe(16);
 });
 
 it("large blocks are fetched one at a time", async () => {
