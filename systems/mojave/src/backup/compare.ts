@@ -13,7 +13,7 @@ import { keyHistoryIn } from "../leader/rotation.ts";
 import { activationIn } from "../records/activation.ts";
 import { lastNumber } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
-import { type CommitterLedger, heightOf } from "../settlement/ledger.ts";
+import { type CommitterLedger, heightOf, type MinedTransaction } from "../settlement/ledger.ts";
 import { CommitmentReader, type MinedCommitment, withoutReplaced } from "../settlement/reader.ts";
 import { FINAL_DEPTH, onSameChain } from "../settlement/same-chain.ts";
 import { recordedLedger } from "../settlement/status.ts";
@@ -44,6 +44,8 @@ export interface Commitments {
   readonly reader: CommitmentReader;
   /** A height of Bitcoin from before the committer got its first coins. */
   readonly fromHeight: number;
+  /** The transaction of the backup's ledger up to which the reader has skipped the commitment chain. */
+  readonly known: MinedTransaction | undefined;
   /** Whether this is a chain for tests that has begun anew since the backup. */
   readonly isChainReset: boolean;
 }
@@ -78,7 +80,7 @@ export async function findCommitments(node: Bitcoin, backup: ComparedBackup): Pr
     ? CommitmentReader.after(bitcoin, rollup, known)
     : new CommitmentReader(bitcoin, rollup, fromHeight);
   await reader.update();
-  return { reader, fromHeight, isChainReset };
+  return { reader, fromHeight, known, isChainReset };
 }
 
 /** Says so if a sequencer has seen the commitment to a batch that neither the Bitcoin node nor the backup has. */

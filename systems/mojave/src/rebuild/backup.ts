@@ -29,8 +29,14 @@ import { encodePosition, localRecordNames, positionIn } from "../sequencer/log-p
 import { SequencerState } from "../sequencer/state.ts";
 import { floorChange } from "../sequencer/version-floor.ts";
 import { DEFAULT_CONFIRMATIONS, walletOf } from "../settlement/committer.ts";
-import { type CommitterLedger, decodeLedger, encodeLedger, follow } from "../settlement/ledger.ts";
-import { type CommitmentReader, type MinedCommitment, openReader } from "../settlement/reader.ts";
+import {
+  type CommitterLedger,
+  decodeLedger,
+  encodeLedger,
+  follow,
+  type MinedTransaction,
+} from "../settlement/ledger.ts";
+import { CommitmentReader, type MinedCommitment, openReader } from "../settlement/reader.ts";
 import { onSameChain } from "../settlement/same-chain.ts";
 import { findWallet } from "../settlement/sign.ts";
 import { derive } from "./derive.ts";
@@ -81,13 +87,17 @@ export async function* rebuildBackup(options: RebuildOptions): AsyncGenerator<By
   }
 }
 
+export interface ExtendOptions extends Omit<RebuildOptions, "dir" | "backup"> {
+  /**
+   * `Commitments.known`. The backup has the blocks and batches of the commitments up to it, so those are skipped, and
+   * memory follows the backup's age instead of the rollup's.
+   */
+  readonly known?: MinedTransaction | undefined;
+}
+
 /** Adds what is on Bitcoin to a chain and its records, which are empty or from a backup. */
-export async function rebuild(
-  options: Omit<RebuildOptions, "dir" | "backup">,
-  node: ChainNode,
-  records: RecordStore,
-): Promise<void> {
-  const { network, fromHeight = 0, firstReveal, log } = options;
+export async function rebuild(options: ExtendOptions, node: ChainNode, records: RecordStore): Promise<void> {
+  const { network, fromHeight = 0, firstReveal, known, log } = options;
   const { chain } = node;
   const hasBackup = records.get(recordNames.key) !== undefined;
   requireKey(options, records);
@@ -96,11 +106,8 @@ export async function rebuild(
   log?.(`reading Bitcoin's blocks ${fromHeight} to ${(await bitcoin.tip()).height}`);
   const sequencer = keyHistoryIn(records)?.first ?? addressOfKey(records.get(recordNames.key) as Bytes);
   const vaultBefore = vaultLookup(bitcoin, () => activationIn(records));
-  const reader = await openReader(
-    bitcoin,
-    { chainId: network.chainId, sequencer, firstReveal, vaultBefore },
-    fromHeight,
-  );
+  const rollup = { chainId: network.chainId, sequencer, firstReveal, vaultBefore };
+  const reader = known ? CommitmentReader.after(bitcoin, rollup, known) : await openReader(bitcoin, rollup, fromHeight);
   const mustPay = asSigners(reader, vaultBefore);
   const checker = new Checker({ node, records, bitcoin, testCoins: network.testCoins, mustPay });
   await checker.resume();
@@ -125,7 +132,7 @@ export async function rebuild(
   ]);
 }
 
-interface CatchUpOptions extends Omit<RebuildOptions, "dir" | "backup"> {
+interface CatchUpOptions extends ExtendOptions {
   readonly checker: Checker;
   readonly reader: CommitmentReader;
   readonly sequencer: Bytes;

@@ -57,13 +57,13 @@ export async function catchUp(options: CatchUpOptions, node: ChainNode, records:
     hashAt: (height) => blocks.hashAt(height),
   };
   log("comparing the backup with Bitcoin");
-  const { reader, fromHeight, isChainReset } = await minedCommitments(options, bitcoin, backup);
+  const { reader, fromHeight, known, isChainReset } = await minedCommitments(options, bitcoin, backup);
   const { committedHeight, obstacle } = compare(reader, backup, key ? [addressOfKey(key)] : []);
   if (obstacle) throw new MojaveError("refused", obstacle);
   if (!extendsHistory(keyHistoryIn(records), reader.keyHistory)) adoptKeyHistory(records, reader.keyHistory, key);
   if (committedHeight <= backup.height)
     return isChainReset ? CHAIN_RESET : "Bitcoin has no later block. Blocks that came after the backup are gone.";
-  await rebuild({ network, bitcoin, fromHeight, log }, node, records);
+  await rebuild({ network, bitcoin, fromHeight, known, log }, node, records);
   const { number } = node.chain.head;
   if (number < committedHeight)
     throw new MojaveError("refused", `Only blocks up to ${number} of ${committedHeight} were rebuilt. Try again.`);

@@ -6,6 +6,8 @@ import { catchUp } from "../../src/rebuild/catch-up.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { createBlockProducer } from "../../src/sequencer/block-producer.ts";
+import { CommitmentReader } from "../../src/settlement/reader.ts";
+import { recordedLedger } from "../../src/settlement/status.ts";
 import { KEY, NETWORK, openRollup } from "../support/rollup.ts";
 import { funded, settle } from "../support/settlement.ts";
 import { testTerm } from "../support/term.ts";
@@ -48,6 +50,24 @@ it.each([1, 150])(
     expect(backup.chain.headHash).toEqual(lost.chain.headHash);
   },
 );
+
+it("a restore holds no commitment that was final long before the backup, and still has every batch", async () => {
+  const { lost, backup, bitcoin, commit, restore } = await begin();
+  for (const depth of [1, 1, 150]) await commit(depth);
+  for (let count = 0; count < 3; count++) backup.mine({ count: 2 });
+  backup.records.replace(lost.records.list(""));
+  await commit();
+  const held = vi.spyOn(CommitmentReader.prototype, "commitments");
+  onTestFinished(() => held.mockRestore());
+  expect(await restore()).toContain("Blocks 9 to 10 were rebuilt");
+  expect(Math.max(...held.mock.results.map(({ value }) => value.length))).toBe(2);
+  expect(backup.chain.headHash).toEqual(lost.chain.headHash);
+  expect([...backup.records.list("batch/")]).toEqual([...lost.records.list("batch/")]);
+  expect(recordedLedger(backup.records)).toEqual(recordedLedger(lost.records));
+  backup.mine({ count: 2 });
+  backup.prove();
+  expect(await settle(backup, bitcoin)).toBeUndefined();
+});
 
 it("a backup from before the rollup reached Bitcoin gets all committed blocks", async () => {
   const { bitcoin } = await begin();
