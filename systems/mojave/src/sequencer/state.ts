@@ -7,8 +7,9 @@
  * its blocks, and the records store the position of their last entry (`#recorded`).
  */
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { createPace, type Pace, type PartDigest } from "@coracle/base/integrity";
+import { dataFileBytes } from "@coracle/base/lmdb";
 import { watchStream } from "@coracle/base/readers";
 import {
   type Address,
@@ -33,7 +34,7 @@ import {
 import type { Entry, Position, StateMachine } from "@coracle/lease-log";
 import { MojaveError } from "../errors.ts";
 import { forcedQueueChanges } from "../forced/queue.ts";
-import { scrubStores } from "../integrity/stores.ts";
+import { recordsDirIn, scrubStores } from "../integrity/stores.ts";
 import { Checkpoints, isCheckpoint } from "../records/checkpoints.ts";
 import { changesAfterMints, mintsDue } from "../records/mints.ts";
 import { recordNames } from "../records/names.ts";
@@ -109,6 +110,12 @@ export class SequencerState implements StateMachine {
   backpressure(): Promise<void> | undefined {
     const { queue } = this.#options;
     return queue && queue.length > MAX_QUEUED_WRITES ? queue.settled() : undefined;
+  }
+
+  sizeBytes(): number {
+    const { chainDir } = this.#options;
+    const stores = [join(chainDir, "blocks"), join(chainDir, "state"), recordsDirIn(dirname(chainDir))];
+    return stores.reduce((sum, dir) => sum + dataFileBytes(dir), 0);
   }
 
   #applyCommand(command: Command, at: Position): Outcome {

@@ -68,6 +68,14 @@ async function write(leader) {
   return entries;
 }
 
+it("the size with which the log compares a snapshot is that of the chain's and the records' files", async () => {
+  const leader = await store("a");
+  await write(leader);
+  await leader.state.flush();
+  const sizes = ["chain/blocks", "chain/state", "records"].map((dir) => statSync(join(leader.dir, dir, "data.mdb")));
+  expect(leader.state.sizeBytes()).toBe(sizes.reduce((sum, { size }) => sum + size, 0));
+});
+
 const facts = ({ chain, records, node, state }) => ({
   head: toHex(chain.headHash),
   records: [...records.list("")]
