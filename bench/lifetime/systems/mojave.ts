@@ -1,20 +1,19 @@
 /**
- * Two sequencers of mojave, a node, a prover, a signer and their Bitcoin node. The sequencers prune, and the others keep
- * what the manifests say.
+ * Two sequencers of mojave, a node, a prover, a signer and their Bitcoin node. The sequencers prune, so backups, restores
+ * and new disks have 10,000 blocks and the records of all batches. The others keep what the manifests say.
  */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { type DevelopmentAccount, randomAccounts } from "../../../packages/evm/dist/index.js";
 import { custodyText, publicKeyOf } from "../../../systems/mojave/dist/custody/setting.js";
-import { serviceAddress } from "../cluster.ts";
+import { podAddress, serviceAddress, waitFor } from "../cluster.ts";
+import { send } from "../http.ts";
 import { adjust, type Manifest, readKustomization, type Variables } from "../manifests.ts";
 import { LEASE_LOG_LAW } from "../resources.ts";
 import type { System } from "../system.ts";
 import { CHAIN_AGENT, CHAIN_LAWS, PAYMENT_MS, paymentWorkload } from "./chain.ts";
 
 const SEQUENCERS = "mojave-sequencer-deployment";
-/** The Bitcoin node makes a block each second, and with the manifests one in five. */
-const BITCOIN_SPEEDUP = 5;
 const [payer] = randomAccounts(1) as [DevelopmentAccount];
 
 const secret = (name: string, stringData: Variables): Manifest => ({
@@ -46,7 +45,6 @@ export const mojave: System = {
     const [namespace, ...manifests] = readKustomization(join(checkout, "systems/mojave/k8s"));
     const env = { MIN_RETAIN_BLOCKS: "10000", IDLE_BLOCK_TIME: "1000" };
     adjust(manifests, SEQUENCERS, { args: ["--block_time=20"], env });
-    adjust(manifests, "bitcoin", { env: { MINING_INTERVAL_SECONDS: "1" } });
     adjust(manifests, "mojave-signer", { replicas: 1 });
     return [namespace as Manifest, ...generated(), ...manifests];
   },
@@ -57,11 +55,18 @@ export const mojave: System = {
       url: `http://${await serviceAddress(cluster, "mojave-sequencer")}:18545`,
       pods: { [`${SEQUENCERS}-0`]: 18545, [`${SEQUENCERS}-1`]: 18545, "mojave-node-0": 8545 },
     }),
+  // Without payments, the rollup soon becomes idle, and then makes a block a second. The next payment ends that.
+  async setPace(cluster, pace) {
+    const status = async () => send(`http://${await podAddress(cluster, `${SEQUENCERS}-0`)}:9595/status`);
+    if (pace === "usual")
+      await waitFor(cluster, "an idle rollup", async () => JSON.parse((await status()).body).isIdle);
+  },
   stepMs: PAYMENT_MS,
   victim: `${SEQUENCERS}-1`,
   scaled: "mojave-node",
   leader: `${SEQUENCERS}-0`,
   lease: { name: "sequencer-leader", statefulSet: SEQUENCERS },
   laws: { ...CHAIN_LAWS, log: LEASE_LOG_LAW },
-  ageSeconds: ({ seconds, height }, member) => (member.includes("bitcoin") ? seconds * BITCOIN_SPEEDUP : height),
+  // Bitcoin keeps its pace, which still allows about one commitment for each batch.
+  ageSeconds: ({ seconds, height }, member) => (member.includes("bitcoin") ? seconds : height),
 };
