@@ -4,13 +4,13 @@ import { pipeline } from "node:stream/promises";
 import type { PartFlags } from "@coracle/backup/member";
 import { parseJson } from "@coracle/base/text";
 import { type Command, Option } from "commander";
+import type { NodeClient } from "../copies/chain-stream.ts";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError } from "../errors.ts";
-import type { RpcCall } from "./status.ts";
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-export function addBackupCommands(program: Command, call: RpcCall): void {
+export function addBackupCommands(program: Command, node: NodeClient): void {
   program
     .command("backup")
     .description("write all blocks of the running node to standard output, without wallets")
@@ -20,8 +20,8 @@ export function addBackupCommands(program: Command, call: RpcCall): void {
       const { servedChain, streamChain } = await import("../copies/chain-stream.ts");
       const { parseAfter, serveBlocks } = await import("@coracle/backup/member");
       // A node that lacks data refuses this call, also if it has no block to refuse.
-      await call("getblockcount");
-      const chunks = blocks ? serveBlocks(await servedChain(call), blocks) : streamChain(call, parseAfter(after));
+      await node.call("getblockcount");
+      const chunks = blocks ? serveBlocks(await servedChain(node), blocks) : streamChain(node, parseAfter(after));
       await pipeline(chunks, process.stdout, { end: false });
     });
   program

@@ -8,7 +8,7 @@ import { jsonText } from "../rpc/json.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { type CreateWalletOptions, createWallet } from "./create-wallet.ts";
 import { BLOCK_LINES, printBlocks } from "./print-chain.ts";
-import { callRpc, type RpcTarget, readCookie } from "./rpc-client.ts";
+import { callRpc, type RpcTarget, readCookie, tryBatch } from "./rpc-client.ts";
 import { parametersOf, type Sources } from "./secret-parameters.ts";
 import { type StandardInput, standardInput } from "./standard-input.ts";
 import { nodeStatus, statusText } from "./status.ts";
@@ -125,7 +125,7 @@ function addClientCommands(command: Command, input: StandardInput): void {
       const { prepareApiKeys } = await import("./api-keys.ts");
       await prepareApiKeys({ secret, env: process.env, log: print });
     });
-  addBackupCommands(command, call);
+  addBackupCommands(command, { call, tryBatch: async (...batch) => tryBatch(await target(), ...batch) });
   // For `coracle drill blockchain --fault heavy`.
   command.command("heavy-request <name>", { hidden: true }).action(async (name: string) => {
     const { sendHeavyCall } = await import("./heavy-client.ts");

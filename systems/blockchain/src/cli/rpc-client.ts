@@ -2,7 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
+import { encodeRequest, JsonRpcError, jsonRpc } from "@coracle/base/json-rpc";
 import { BlockchainError } from "../errors.ts";
 import { COOKIE_NAME } from "../rpc/cookie.ts";
 import { RpcError } from "../rpc/errors.ts";
@@ -18,6 +18,7 @@ export interface RpcTarget {
 
 /** A rescan takes minutes, and a full mempool's listing has hundreds of megabytes. */
 const LIMITS = { timeoutMs: 300_000, maxResponseBytes: 500 << 20 };
+const MAX_BATCH_BYTES = 8 << 20;
 
 export async function readCookie(dataDir: string): Promise<string> {
   const path = join(dataDir, COOKIE_NAME);
@@ -36,13 +37,36 @@ export async function readCookie(dataDir: string): Promise<string> {
  * Resolves with the result. Rejects with BlockchainError `connection`, or with an RpcError that has the node's message.
  */
 export async function callRpc(target: RpcTarget, method: string, params: unknown): Promise<unknown> {
-  const path = target.wallet === undefined ? "/" : `/wallet/${encodeURIComponent(target.wallet)}`;
-  const url = `http://${target.host}:${target.port}${path}`;
+  const url = urlOf(target);
   const client = jsonRpc(url, { ...LIMITS, credentials: target.credentials, reviver: reviveSmallAmounts });
   return client.call(method, params).catch((error: unknown) => {
     throw error instanceof JsonRpcError ? failureOf(url, error) : error;
   });
 }
+
+/**
+ * Calls a method once for each list of parameters, all in one request. Resolves with undefined if any of that fails, or
+ * if the answer is large. The caller then makes single calls, which say what is wrong.
+ */
+export async function tryBatch(
+  target: RpcTarget,
+  method: string,
+  paramLists: readonly unknown[][],
+): Promise<unknown[] | undefined> {
+  // The client expects one response, so the list of responses becomes its result.
+  const reviver = (key: string, value: unknown) => (key === "" && Array.isArray(value) ? { result: value } : value);
+  const options = { ...LIMITS, maxResponseBytes: MAX_BATCH_BYTES, credentials: target.credentials, reviver };
+  const body = `[${paramLists.map((params, id) => encodeRequest(method, params, id)).join()}]`;
+  const answer = await jsonRpc(urlOf(target), options)
+    .send<readonly { readonly id: number; readonly result?: unknown }[]>(body)
+    .catch(() => undefined);
+  const byId = new Map(answer?.result?.map(({ id, result }) => [id, result]));
+  const results = paramLists.map((_, id) => byId.get(id));
+  return results.includes(undefined) ? undefined : results;
+}
+
+const urlOf = ({ host, port, wallet }: RpcTarget): string =>
+  `http://${host}:${port}${wallet === undefined ? "/" : `/wallet/${encodeURIComponent(wallet)}`}`;
 
 function failureOf(url: string, cause: JsonRpcError): Error {
   const { status, rpcCode, message, body } = cause;

@@ -22,9 +22,17 @@ export interface ChainStream {
 
 type Call = (method: string, ...params: unknown[]) => Promise<unknown>;
 
+/** The JSON-RPC of a running node. */
+export interface NodeClient {
+  readonly call: Call;
+  /** The results of one method for each list of parameters. Undefined unless one request can fetch them all. */
+  tryBatch(method: string, paramLists: readonly unknown[][]): Promise<unknown[] | undefined>;
+}
+
 const MAX_LINE_BYTES = 200;
 const MAX_BLOCK_BYTES = 4_000_000;
-const BLOCKS_AT_ONCE = 4;
+const BATCH_BYTES = 1_000_000;
+const MAX_BATCH_BLOCKS = 500;
 /** These newest blocks are fetched by hash, so that a reorg during the copy does not mix two branches. */
 const PINNED_BLOCKS = 100;
 
@@ -32,21 +40,21 @@ const infoOf = async (call: Call) =>
   (await call("getblockchaininfo")) as { chain: string; blocks: number; bestblockhash: string };
 
 /** Copies the active chain of a running node, through its JSON-RPC, without the blocks up to the height `after`. */
-export async function* streamChain(call: Call, after = 0): AsyncGenerator<Buffer> {
-  const info = await infoOf(call);
-  const pinned = await newestHashes(call, info.blocks, info.bestblockhash, after);
+export async function* streamChain(node: NodeClient, after = 0): AsyncGenerator<Buffer> {
+  const info = await infoOf(node.call);
+  const pinned = await newestHashes(node.call, info.blocks, info.bestblockhash, after);
   yield lineOf({ network: info.chain as NetworkName, height: info.blocks, hash: info.bestblockhash });
-  for await (const blocks of batchesOf(call, after + 1, info.blocks, pinned)) yield withSizes(blocks);
+  for await (const blocks of batchesOf(node, after + 1, info.blocks, pinned)) yield withSizes(blocks);
 }
 
 /** The node's chain, for the ranges of scheduled backups. The agent notices a reorg by the blocks' hashes. */
-export async function servedChain(call: Call): Promise<ServedChain> {
+export async function servedChain(node: NodeClient): Promise<ServedChain> {
   return {
     oldest: 1,
-    height: (await infoOf(call)).blocks,
-    hashAt: async (height) => String(await call("getblockhash", height)),
+    height: (await infoOf(node.call)).blocks,
+    hashAt: async (height) => String(await node.call("getblockhash", height)),
     async *blocks(first, last) {
-      for await (const blocks of batchesOf(call, first, last, new Map())) yield* blocks;
+      for await (const blocks of batchesOf(node, first, last, new Map())) yield* blocks;
     },
   };
 }
@@ -69,20 +77,35 @@ const lineOf = ({ network, height, hash }: ChainTip): Buffer =>
 const withSizes = (blocks: readonly Buffer[]): Buffer =>
   Buffer.concat(blocks.flatMap((block) => [sizeOf(block), block]));
 
+/** A request costs far more than a small block, so it asks for more of them while they are small. */
 async function* batchesOf(
-  call: Call,
+  node: NodeClient,
   first: number,
   last: number,
   pinned: ReadonlyMap<number, string>,
 ): AsyncGenerator<readonly Buffer[]> {
-  const blockAt = async (height: number): Promise<Buffer> => {
-    const hash = pinned.get(height) ?? (await call("getblockhash", height));
-    return Buffer.from(String(await call("getblock", hash, 0)), "hex");
-  };
-  for (let next = first; next <= last; next += BLOCKS_AT_ONCE) {
-    const length = Math.min(BLOCKS_AT_ONCE, last - next + 1);
-    yield await Promise.all(Array.from({ length }, (_, index) => blockAt(next + index)));
+  for (let next = first, count = 1; next <= last; ) {
+    const heights = Array.from({ length: Math.min(count, last - next + 1) }, (_, index) => next + index);
+    const blocks = await firstBlocksOf(node, heights, pinned);
+    yield blocks;
+    next += blocks.length;
+    const fitting = Math.ceil(BATCH_BYTES / Math.max(...blocks.map(({ length }) => length)));
+    count = Math.min(2 * blocks.length, fitting, MAX_BATCH_BLOCKS);
   }
+}
+
+/** The blocks at all these heights, or else the one at the first. */
+async function firstBlocksOf(node: NodeClient, heights: readonly number[], pinned: ReadonlyMap<number, string>) {
+  const askFor = async (method: string, paramLists: readonly unknown[][]): Promise<unknown[]> => {
+    const results = paramLists.length > 1 ? await node.tryBatch(method, paramLists) : undefined;
+    return results ?? Promise.all(paramLists.slice(0, 1).map((params) => node.call(method, ...params)));
+  };
+  const unpinned = heights.filter((height) => !pinned.has(height)).map((height) => [height]);
+  const hashes = await askFor("getblockhash", unpinned);
+  // The pinned blocks are the last ones.
+  if (hashes.length === unpinned.length) hashes.push(...heights.flatMap((height) => pinned.get(height) ?? []));
+  const requests = hashes.map((hash) => [hash, 0]);
+  return (await askFor("getblock", requests)).map((hex) => Buffer.from(String(hex), "hex"));
 }
 
 async function newestHashes(

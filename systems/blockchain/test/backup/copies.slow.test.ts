@@ -19,9 +19,9 @@ import { openWholeNode } from "../support/whole-node.ts";
 
 /** A node that has mined to its own wallet, and was then stopped. */
 async function stoppedNode(blocks, env = {}) {
-  const { call, dir, stop, wallets } = await openWholeNode([], { env });
+  const { call, tryBatch, dir, stop, wallets } = await openWholeNode([], { env });
   await call("generatetoaddress", blocks, await (await wallets.defaultWallet()).newAddress());
-  const copy = await buffer(streamChain(call));
+  const copy = await buffer(streamChain({ call, tryBatch }));
   await stop();
   const paths = { TREE_DIR: join(dir, "data"), WALLET_FILE: join(dir, "wallets/wallets.dat") };
   const settings = loadConfig(SETTINGS, { argv: ["--network", "regtest"], env: { ...env, ...paths } });
@@ -65,12 +65,12 @@ it("a scheduled backup tells a longer chain from emptied disks from its own, and
 });
 
 it("a copy without the old blocks is checked alone, tells another chain, and is completed by those blocks", async () => {
-  const { call, dir, wallets } = await openWholeNode([]);
+  const { call, tryBatch, dir, wallets } = await openWholeNode([]);
   await call("generatetoaddress", 12, await (await wallets.defaultWallet()).newAddress());
-  const partial = await buffer(streamChain(call, 5));
-  const older = await Readable.from((await servedChain(call)).blocks(1, 5)).toArray();
+  const partial = await buffer(streamChain({ call, tryBatch }, 5));
+  const older = await Readable.from((await servedChain({ call, tryBatch })).blocks(1, 5)).toArray();
   const whole = await buffer(completeChain(Readable.from([partial]), 5, Readable.from([older])));
-  expect(whole).toEqual(await buffer(streamChain(call)));
+  expect(whole).toEqual(await buffer(streamChain({ call, tryBatch })));
 
   const folder = await mkdtemp(join(dir, "backup-"));
   await writeFile(join(folder, "chain"), partial);

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig, podIdentity, silentLogger } from "@coracle/pod";
 import { onTestFinished } from "vitest";
-import { callRpc } from "../../src/cli/rpc-client.ts";
+import { callRpc, tryBatch } from "../../src/cli/rpc-client.ts";
 import { openNode } from "../../src/node/open-node.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
 import type { Answer } from "../wallet/support/rpc.ts";
@@ -31,5 +31,5 @@ export async function openWholeNode(flags: readonly string[] = [], options: Whol
   const credentials = await readFile(join(dir, "data", "blocks", ".cookie"), "utf8");
   const target = { host: "127.0.0.1", port: node.rpc.port, credentials };
   const call = <T = Answer>(method: string, ...params: unknown[]) => callRpc(target, method, params) as Promise<T>;
-  return { ...node, dir, call };
+  return { ...node, dir, call, tryBatch: (method, paramLists) => tryBatch(target, method, paramLists) };
 }
