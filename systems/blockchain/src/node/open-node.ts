@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { syncPath } from "@coracle/base/files";
-import { createPace, type Pace } from "@coracle/base/integrity";
+import { createPace, type Pace, partOf } from "@coracle/base/integrity";
 import { type Logger, listenHost, privateFolder, requestGuard } from "@coracle/pod";
 import { scriptOfAddress } from "../address/address.ts";
 import { startPruning } from "../chain/prune/automatic.ts";
@@ -36,22 +36,18 @@ import { dropFutureBlocks } from "./future-blocks.ts";
 import { gatedInvoke, gatedRest } from "./gated-rpc.ts";
 import { miningPolicy, miningSetting, noMining } from "./mining.ts";
 import { openFilterIndex, openState, openStores, unlock } from "./open-stores.ts";
-import { nodeDir, type OpenNodeOptions } from "./options.ts";
+import { type NodeData, nodeDir, type OpenNodeOptions } from "./options.ts";
 import { followDiscovery, startDiscovery } from "./peers.ts";
 import { answeringProbesIfSlow, peerAddresses, probedAddresses } from "./repair/probe-server.ts";
 import { followSnapshot } from "./snapshot.ts";
 import { VERSION } from "./version.ts";
 
-export interface BlockchainNode {
-  readonly chain: Chain;
+export interface BlockchainNode extends NodeData {
   readonly mempool: Mempool;
   readonly miner: Miner;
   readonly network: PeerNetwork;
-  readonly wallets: Wallets;
   readonly rpc: RpcServer;
   readonly web: WebServer | undefined;
-  /** Checks the databases of the chain and of its filters. Rejects with `damaged`. */
-  scrub(pace: Pace): Promise<void>;
   /** Resolves once everything that must last is on disk. Idempotent. */
   stop(): Promise<void>;
 }
@@ -94,7 +90,12 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   cleanup.add("ZeroMQ", () => notifier.close());
   const served = { chain, mempool, miner, network, wallets, filters, notifier };
   const rpc = await serveRpc(options, dir, served, clock, cleanup);
-  await options.gate?.untilOpen(chain);
+  const scrub = async (pace: Pace): Promise<void> => {
+    const chainShare = filters ? 0.9 : 1;
+    await chain.integrity.scrub(partOf(pace, 0, chainShare));
+    await filters?.scrub(partOf(pace, chainShare, 1));
+  };
+  await options.gate?.untilOpen({ chain, wallets, scrub });
   const noMiner = noMining(settings, settings.network);
   const parts = { chain, mempool, miner, network, wallets, noMining: noMiner, now: () => clock.wallMs() };
   // Loaded only where it is needed: it is most of the code, and a miner starts faster without it.
@@ -108,10 +109,6 @@ async function openParts(options: OpenNodeOptions, cleanup: CleanupStack): Promi
   }
   cleanup.add("the background miner", () => miner.stop());
   logger.info("node started", { node: identity.name, network: chain.network.name, height: chain.tip.height });
-  const scrub = async (pace: Pace): Promise<void> => {
-    await chain.integrity.scrub(pace);
-    await filters?.scrub(() => pace());
-  };
   return { chain, mempool, miner, network, wallets, rpc, web, scrub };
 }
 

@@ -1,18 +1,28 @@
 /** What a node is opened with. */
 import { resolve } from "node:path";
+import type { Pace } from "@coracle/base/integrity";
 import type { Logger, PodIdentity } from "@coracle/pod";
 import type { Registry } from "prom-client";
 import type { DamageOptions } from "../chain/store/database.ts";
 import type { Chain } from "../chain/types.ts";
+import type { Wallets } from "../wallet/api.ts";
 import type { NodeSettings } from "./settings.ts";
 import type { NodeTuning } from "./tuning.ts";
+
+/** What a node has open on its disk. */
+export interface NodeData {
+  readonly chain: Chain;
+  readonly wallets: Wallets;
+  /** Checks the databases of the chain and of its filters. Rejects with `damaged`. */
+  scrub(pace: Pace): Promise<void>;
+}
 
 /** Keeps a node that lacks data from mining and from serving clients, while it fetches blocks from its peers. */
 export interface ClientGate {
   /** Undefined once the node may serve. */
   whyClosed(): string | undefined;
-  /** Called when the chain and the wallets are open. If it rejects, the node closes them again. */
-  untilOpen(chain: Chain): Promise<void>;
+  /** If it rejects, the node closes its data again. */
+  untilOpen(data: NodeData): Promise<void>;
 }
 
 export interface OpenNodeOptions {

@@ -29,7 +29,7 @@ import { WalletError } from "../wallet-error.ts";
 import { type HostPort, hostPort, nodesToDial } from "./addresses.ts";
 import { CleanupStack } from "./cleanup-stack.ts";
 import { type BlockchainNode, checkDatabases, openNode, openReplacement } from "./open-node.ts";
-import { chainFolderOf, nodeDir, type OpenNodeOptions } from "./options.ts";
+import { chainFolderOf, type NodeData, nodeDir, type OpenNodeOptions } from "./options.ts";
 import { type CountedRun, countRun } from "./repair/crash-loop.ts";
 import { keepLastTip, type LastTip, readLastTip } from "./repair/last-tip.ts";
 import { probedAddresses, webAddresses, whileAnsweringProbes } from "./repair/probe-server.ts";
@@ -61,7 +61,7 @@ export class NodeSupervisor implements IntegritySource {
   #serving = new AbortController();
   #node: BlockchainNode | undefined;
   /** Set before `#node`, while that still waits for the witness. */
-  #chain: Chain | undefined;
+  #data: NodeData | undefined;
   #opening: Promise<void> | undefined;
   #cleanup: CleanupStack | undefined;
   #running: Promise<void> | undefined;
@@ -95,7 +95,11 @@ export class NodeSupervisor implements IntegritySource {
 
   /** Undefined while it is not open. */
   get chain(): Chain | undefined {
-    return this.#serving.signal.aborted ? undefined : this.#chain;
+    return this.#openData?.chain;
+  }
+
+  get #openData(): NodeData | undefined {
+    return this.#serving.signal.aborted ? undefined : (this.#data ?? this.#node);
   }
 
   /**
@@ -134,17 +138,18 @@ export class NodeSupervisor implements IntegritySource {
     await this.#unlock();
   }
 
+  /** Also checks a node that waits for data that it lacks, which may take days. */
   async check(pace: Pace): Promise<void> {
-    const { node, quarantine } = this;
-    if (!node) throw closedError();
-    const rewritten = await node.wallets.scrub();
+    const [data, quarantine] = [this.#openData, this.quarantine];
+    if (!data) throw closedError();
+    const rewritten = await data.wallets.scrub();
     if (rewritten)
       this.#options.logger.error("the wallet file was damaged, and is written anew from memory", { ...rewritten });
     // Both take effect at once, so damage to the chain can't come between them and be counted as repaired.
     if (rewritten && !quarantine.phase) await Promise.all([quarantine.markDamaged(rewritten), quarantine.finish()]);
-    await node.scrub(async (progress) => {
+    await data.scrub(async (progress) => {
       await pace(progress);
-      if (node !== this.node) throw closedError();
+      if (data !== this.#openData) throw closedError();
     });
   }
 
@@ -219,7 +224,7 @@ export class NodeSupervisor implements IntegritySource {
       const node = await openNode({
         ...this.#options,
         damage: { startCheck, onDamage: (found) => this.onDamage(found) },
-        gate: witness && { whyClosed: witness.whyClosed, untilOpen: (chain) => this.#untilOpen(chain, onWaiting) },
+        gate: witness && { whyClosed: witness.whyClosed, untilOpen: (data) => this.#untilOpen(data, onWaiting) },
       });
       // Peers that were added by hand before a repair.
       for (const { host, port } of this.#last.peers) node.network.addNode(host, port);
@@ -228,14 +233,14 @@ export class NodeSupervisor implements IntegritySource {
       cleanup.add("the node's observers", onServing(node));
       this.#node = node;
     } catch (error) {
-      this.#chain = undefined;
+      this.#data = undefined;
       if (error !== this.#serving.signal.reason && error !== this.#stopping.signal.reason) this.#onOpenError(error);
     }
   }
 
-  async #untilOpen(chain: Chain, onWaiting: () => void): Promise<void> {
+  async #untilOpen(data: NodeData, onWaiting: () => void): Promise<void> {
     const { witness } = this.#options;
-    this.#chain = chain;
+    this.#data = data;
     if (witness?.whyClosed() === undefined) return;
     onWaiting();
     const signal = AbortSignal.any([this.#serving.signal, this.#stopping.signal]);
@@ -256,7 +261,7 @@ export class NodeSupervisor implements IntegritySource {
   async #closeNode(): Promise<void> {
     const node = this.#node;
     this.#node = undefined;
-    this.#chain = undefined;
+    this.#data = undefined;
     const dialled = node?.network.peers().filter(({ isInbound, isManual }) => !isInbound && isManual) ?? [];
     await this.#cleanup?.close();
     if (!node) return;

@@ -145,7 +145,7 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
       const opened = openings;
       try {
         await scrubFiles(dir, durableEnd.position, partOf(pace, 0, 0.5));
-        await scrubRows(level, pace);
+        await scrubRows(level, partOf(pace, 0.5, 1));
       } catch (error) {
         // Files that were replaced or moved meanwhile are not damaged.
         if (opened !== openings) throw reopenedError();

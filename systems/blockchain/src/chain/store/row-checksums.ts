@@ -9,6 +9,7 @@ type Level = ClassicLevel<Buffer, Buffer>;
 const CHECKSUM_BYTES = 4;
 /** Sorts before all other keys. Its value is the last key whose row has a checksum, or empty once all have one. */
 const PROGRESS_KEY = Buffer.from("\0checksums", "latin1");
+const AFTER_ALL_KEYS = Buffer.of(0xff);
 const EMPTY = Buffer.alloc(0);
 const MIGRATED_ROWS = 10_000;
 const COMPACT_EVERY_BYTES = 32 * 2 ** 20;
@@ -43,9 +44,11 @@ export function checkedValue(key: Buffer, stored: Buffer): Buffer {
 
 /** Finds the damage that a compaction has copied into a new table. Rejects with `damaged`. */
 export async function scrubRows(level: Level, pace: Pace): Promise<void> {
+  const totalBytes = await level.approximateSize(PROGRESS_KEY, AFTER_ALL_KEYS);
   for await (const rows of rowsAfter(level, PROGRESS_KEY, SCRUBBED_ROWS)) {
     for (const [key, stored] of rows) checkedValue(key, stored);
-    await pace();
+    // `coracle verify` gives up on a check whose progress stands still.
+    await pace((await level.approximateSize(PROGRESS_KEY, rows.at(-1)![0])) / Math.max(1, totalBytes));
   }
 }
 
