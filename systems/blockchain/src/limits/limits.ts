@@ -25,8 +25,8 @@ export const limits = {
   freeHeapBytes: 48 * 2 ** 20 + memoryDividedBy(16),
   /** The coins that a scan finds, or that a check of the chain undoes. */
   coins: memoryDividedBy(2048),
-  /** The old mining rewards in one list of a wallet. */
-  listedRewards: memoryDividedBy(8192),
+  /** The old mining rewards in one list: as many as would fill the heap if a wallet kept them all in memory. */
+  listedRewards: Math.floor(getHeapStatistics().heap_size_limit / 1400),
   /** The keys that one wallet watches. */
   watchedKeys: memoryDividedBy(2048),
   /** The keys that a call derives to fill in a PSBT. */

@@ -1,6 +1,6 @@
 /** Lists a wallet's unspent outputs in the form that its API returns. */
 import { hashText } from "../primitives/hash.ts";
-import { filterSteps, mapSteps, runToEnd, type Steps } from "../time-slices.ts";
+import { mapSteps, runToEnd, type Steps } from "../time-slices.ts";
 import type { AddressBook } from "./address-book.ts";
 import { inputWeightOf } from "./spend/input-weight.ts";
 import { type ChainInfo, coinStatusOf, depthOf, heightAt, TrustCache } from "./tx-store/balance.ts";
@@ -25,9 +25,12 @@ export function* coinsOf(view: CoinView, { minDepth = 0, maxDepth = Infinity, pa
   const [minHeight, maxHeight] = [heightAt(maxDepth, chainInfo), heightAt(minDepth, chainInfo)];
   const query = { minHeight, maxHeight, ...rewardsTo(book, payees) };
   oldRewards.requireListable(query);
-  const rewards = yield* filterSteps(oldRewards.newestFirst(query), (wtx) => !oldRewards.isLoaded(wtx));
-  const oldCoins = yield* mapSteps(rewards.reverse(), rewardCoin);
-  return yield* unspentAmong(view, [...oldCoins, ...txStore.unspentCoins()]);
+  // One at a time, since a reward takes several times the memory of its item in the list.
+  function* rewardCoins(): Iterable<OwnCoin> {
+    for (const wtx of oldRewards.newestFirst(query)) if (!oldRewards.isLoaded(wtx)) yield rewardCoin(wtx);
+  }
+  const oldCoins = yield* unspentAmong(view, rewardCoins());
+  return oldCoins.reverse().concat(yield* unspentAmong(view, txStore.unspentCoins()));
 }
 
 /** One of `coinsOf`. */

@@ -11,6 +11,7 @@ function openStore(totalOf: (number: number) => number) {
   const index = {
     reads: 0,
     endOf: () => ({ height: COUNT, count: COUNT }),
+    heightOf: (txid) => txid.readUInt32BE() + 1,
     at(_script, number) {
       index.reads++;
       const txid = Buffer.alloc(32);
@@ -37,6 +38,15 @@ describe("a wallet with ten million old rewards", () => {
     const { txStore, index } = openStore((number) => (number >= 9_000_000 ? 5000 : 0));
     expect([...txStore.oldRewards.candidates(0, new Set())].map(({ credit }) => credit.value)).toEqual([5000]);
     expect(index.reads).toBeLessThan(100);
+  });
+
+  it("finds one after the other by their ids without a search for each, and others with one", () => {
+    const { txStore, index } = openStore((number) => number + 1);
+    const numbers = [...Array.from({ length: 100 }, (_, at) => 5000 + at), 17, COUNT - 1, 0];
+    const keys = numbers.map((number) => index.at(undefined, number).txid.toString("latin1"));
+    index.reads = 0;
+    expect(keys.map((key) => txStore.wtx(key).block.height - 1)).toEqual(numbers);
+    expect(index.reads).toBeLessThan(500);
   });
 
   it("refuses to list them all, but lists a range", () => {

@@ -1,7 +1,7 @@
 /** Converts a wallet's transactions to the entries of its history, as `listtransactions` shows them. */
 import { hashText } from "../../primitives/hash.ts";
 import { encodeTransaction, totalValue } from "../../primitives/transaction.ts";
-import { filterSteps, type Steps } from "../../time-slices.ts";
+import type { Steps } from "../../time-slices.ts";
 import type { HistoryEntry, PayeeFilter, TransactionStatus, WalletTransaction } from "../types.ts";
 import { type ChainInfo, depthOf, isMature, TrustCache } from "./balance.ts";
 import { newestFirst } from "./merge.ts";
@@ -60,13 +60,13 @@ export function* entriesAfter(
 ): Steps<HistoryEntry[]> {
   const query = { minHeight: height + 1, ...rewardsTo(context, payees) };
   context.txStore.oldRewards.requireListable(query);
-  const wtxs = yield* filterSteps(newestFirst(context.txStore, query), ({ block }) => !block || block.height > height);
   const entries: HistoryEntry[] = [];
-  for (const wtx of wtxs.reverse()) {
-    for (const entry of entriesOf(context, wtx, change)) entries.push(entry);
+  for (const wtx of newestFirst(context.txStore, query)) {
+    if (!wtx.block || wtx.block.height > height)
+      for (const entry of entriesOf(context, wtx, change).reverse()) entries.push(entry);
     yield;
   }
-  return entries;
+  return entries.reverse();
 }
 
 export function* entriesNewestFirst(context: HistoryContext, payees: PayeeFilter | undefined): Iterable<HistoryEntry> {

@@ -31,6 +31,7 @@ interface Run {
   from: number;
   to: number;
   height: number;
+  lastFound?: number;
   readonly loaded: Map<number, WalletTx>;
 }
 
@@ -219,8 +220,13 @@ export class OldRewards {
     const height = this.#runs.size > 0 ? this.#index?.heightOf(hashFromKey(key)) : undefined;
     if (height === undefined) return undefined;
     for (const run of this.#runs.values()) {
-      const number = this.#numberFrom(run, height);
-      if (number < run.to && hashKey(this.#at(run, number).txid) === key) return [run, number];
+      // A list asks for one reward after the other, and a search would take twenty reads for each.
+      const next = (run.lastFound ?? Number.NEGATIVE_INFINITY) + 1;
+      const isNext = next >= run.from && next < run.to && this.#at(run, next).height === height;
+      const number = isNext ? next : this.#numberFrom(run, height);
+      if (number >= run.to || hashKey(this.#at(run, number).txid) !== key) continue;
+      run.lastFound = number;
+      return [run, number];
     }
     return undefined;
   }
