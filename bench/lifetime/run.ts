@@ -111,6 +111,7 @@ async function operate(
   void keepHeight(installation, journal);
   const progress = () => Math.max((journal.seconds - startedAt) / options.seconds, journal.height / options.blocks);
   const reach = async (share: number): Promise<void> => {
+    workload.aimAt?.(share * options.blocks);
     while (progress() < share) {
       // Gives up on a chain that stands still.
       const { height } = journal;

@@ -15,6 +15,8 @@ export interface Workload {
   check(): Promise<string | undefined>;
   /** Of a chain. */
   height?(): Promise<number>;
+  /** If the steps make a chain's blocks: from this height on they make few, so that a long operation adds little. */
+  aimAt?(height: number): void;
   /** Of a store: writes something that a restore of an earlier backup must undo. Resolves with a test for it. */
   mark?(): Promise<() => Promise<boolean>>;
 }
