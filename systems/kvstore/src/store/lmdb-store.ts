@@ -51,6 +51,8 @@ const MANY_CHANGES = 16_384;
  * would save little of the progress.
  */
 const CATCHING_UP_MS = 10_000;
+/** Such a member pauses for a write that takes longer, so a kill costs it only the last few seconds of its replay. */
+const MAX_REPLAY_AHEAD_MS = 1000;
 
 const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be part of a transaction here`);
 
@@ -85,6 +87,7 @@ export class LmdbStore implements Store {
   #frozenTimeMs: number | undefined;
   #version = 0;
   #prepared: PreparedEntry | RecordedEntry | undefined;
+  #isCatchingUp = false;
   #isRestoring = false;
   #isClosed = false;
 
@@ -312,7 +315,8 @@ export class LmdbStore implements Store {
     if (prepared?.space.commitTo(this.#space)) return this.#replay(prepared);
     const decoded = decodedOrError(entry.command);
     if (decoded instanceof ReplyError) return [decoded];
-    if (Date.now() - decoded.timeMs > CATCHING_UP_MS) this.#writer.raisePriority();
+    this.#isCatchingUp = Date.now() - decoded.timeMs > CATCHING_UP_MS;
+    if (this.#isCatchingUp) this.#writer.raisePriority();
     if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.setTime(this.#timeMs);
     this.#space.savepoint.reportsWrites = this.isListening();
@@ -373,7 +377,7 @@ export class LmdbStore implements Store {
   }
 
   backpressure(): Promise<void> | undefined {
-    return this.#writeBehind.backpressure();
+    return this.#writeBehind.backpressure(this.#isCatchingUp ? MAX_REPLAY_AHEAD_MS : Infinity);
   }
 
   sizeBytes(): number {

@@ -101,6 +101,7 @@ export class LmdbWriter {
   #thread: Thread | undefined;
   #staging = new StagingBuffer();
   #done: WriteCallback | undefined;
+  #writeStartedAt = 0;
   #urgentUntil = 0;
   /** Settles when all threads that were told to end have ended. */
   #retired: Promise<unknown> = Promise.resolve();
@@ -113,6 +114,11 @@ export class LmdbWriter {
     return this.#done !== undefined;
   }
 
+  /** For how long the write under way has lasted; 0 if there is none. */
+  get busyMs(): number {
+    return this.isBusy ? performance.now() - this.#writeStartedAt : 0;
+  }
+
   /** Gives the writes that begin in the near future normal priority. */
   raisePriority(forMs = PRIORITY_BOOST_MS): void {
     this.#urgentUntil = Math.max(this.#urgentUntil, performance.now() + forMs);
@@ -123,7 +129,8 @@ export class LmdbWriter {
    * a copy of the changes.
    */
   write(task: CommitTask | SweepTask | CopyTask, done: WriteCallback): void {
-    const isUrgent = performance.now() < this.#urgentUntil;
+    this.#writeStartedAt = performance.now();
+    const isUrgent = this.#writeStartedAt < this.#urgentUntil;
     if (this.#thread?.isUrgent !== isUrgent) this.#retire();
     this.#thread ??= this.#start(isUrgent);
     // Keep the process alive until the write is done.

@@ -146,8 +146,9 @@ export class WriteBehind {
     return this.#topSize.sizeBytes + sumOf(this.#sealed).sizeBytes;
   }
 
-  backpressure(): Promise<void> | undefined {
-    return this.#writer.isBusy && this.#backlog.sizeBytes >= PAUSE_BYTES ? this.#nextWriteDone() : undefined;
+  backpressure(maxWriteMs: number): Promise<void> | undefined {
+    const isBehind = this.#backlog.sizeBytes >= PAUSE_BYTES || this.#writer.busyMs > maxWriteMs;
+    return this.#writer.isBusy && isBehind ? this.#nextWriteDone() : undefined;
   }
 
   /** Call this after each applied entry. Throws the disk's error, unless the disk is only full and memory has room. */
