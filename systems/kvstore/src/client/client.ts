@@ -21,6 +21,8 @@ export interface Target {
   readonly tunnel?: Tunnel | undefined;
   /** Whether the address came from a member, and not from the user. */
   readonly isAnnounced?: boolean;
+  /** The address that the user named, if its member has redirected to this one. */
+  readonly redirectedBy?: string | undefined;
 }
 
 /** Reaches members from outside their network. Hosts are then the members' ids, or DNS names that begin with them. */
@@ -155,6 +157,7 @@ export const callOnce = (target: Target, ...words: readonly Word[]): Promise<Rep
  * a connection there. `work` also receives the address.
  */
 export async function followRedirects<T>(target: Target, work: (client: Client, at: Target) => Promise<T>): Promise<T> {
+  const redirectedBy = target.isAnnounced ? undefined : addressOf(target);
   let current = target;
   for (let left = MAX_REDIRECTIONS; ; left--) {
     try {
@@ -163,7 +166,7 @@ export async function followRedirects<T>(target: Target, work: (client: Client, 
     } catch (error) {
       const moved = /^MOVED \d+ (.+):(\d+)$/.exec(messageOf(error));
       if (!moved?.[1] || left === 0) throw error;
-      current = { ...target, host: moved[1], port: Number(moved[2]), isAnnounced: true };
+      current = { ...target, host: moved[1], port: Number(moved[2]), isAnnounced: true, redirectedBy };
     }
   }
 }
@@ -215,10 +218,15 @@ const noTls = (target: Target, why: string): KvStoreError =>
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 
-function adviceFor({ isAnnounced, tunnel }: Target): string {
+function adviceFor({ isAnnounced, redirectedBy, tunnel }: Target): string {
   if (tunnel || (isAnnounced && process.env.KUBERNETES_SERVICE_HOST)) return "See: coracle status kvstore";
   if (!isAnnounced)
     return "Name it with --host and --port, or run this in a member's pod: kubectl exec POD -- kvstore ...";
+  if (redirectedBy)
+    return (
+      `The member at ${redirectedBy} redirected the command to that primary. If you use a port-forward, ` +
+      "forward to the primary's pod, or run this in a member's pod: kubectl exec POD -- kvstore ..."
+    );
   return (
     "Another member gave that address, and a port-forward does not lead there. From outside Kubernetes, use kubectl exec, " +
     "coracle backup kvstore --out FOLDER, or coracle restore kvstore --from FILE."
