@@ -1,11 +1,12 @@
 /** Tests which program runs for each image. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { commandLine, filesOfImage, resolveImage } from "../../src/kubelet/images/resolve.ts";
 import { isPlausibleTag } from "../../src/kubelet/images/tags.ts";
 import type { Program } from "../../src/kubelet/images/types.ts";
 import { wellKnownImages } from "../../src/kubelet/images/well-known.ts";
-import { hostsOf } from "../../src/kubelet/programs/curl.ts";
+import { curl, hostsOf } from "../../src/kubelet/programs/curl.ts";
 import { matchLocation, parseNginx } from "../../src/kubelet/programs/nginx-config.ts";
+import { REAL_CURL } from "../../src/kubelet/programs/types.ts";
 
 const options = {
   table: { system: () => undefined },
@@ -145,4 +146,15 @@ describe("curl's arguments", () => {
     [["--fail", "web"], ["web"]],
     [["--version"], []],
   ])("%j name the hosts %j", (args, hosts) => expect(hostsOf(args)).toEqual(hosts));
+});
+
+it("curl says why the machine's curl can't be run", async () => {
+  vi.stubEnv(REAL_CURL, "/hidden/curl");
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => {
+    write.mockRestore();
+    vi.unstubAllEnvs();
+  });
+  expect(await curl.run(["--version"])).toBe(126);
+  expect(write).toHaveBeenCalledWith(expect.stringContaining("/hidden/curl ENOENT"));
 });

@@ -84,9 +84,13 @@ function portMapOptions(map: PortMap, connectTo: string): string[] {
 
 function execProgram(file: string, args: readonly string[]): Promise<number> {
   const child = spawn(file, args, { stdio: "inherit" });
-  for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => child.kill(signal));
+  if (child.pid !== undefined)
+    for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => child.kill(signal));
   return new Promise((resolve) => {
-    child.on("error", () => resolve(126));
+    child.on("error", (error) => {
+      printError(`curl: can't run this machine's curl: ${error.message}. The pod may not see that folder.`);
+      resolve(126);
+    });
     child.on("exit", (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
   });
 }
