@@ -35,6 +35,8 @@ export interface System extends Source {
   readonly bin?: string;
   /** The name of that command, as pods know it. */
   readonly program?: string;
+  /** Files of manifests that its guide or another variant applies. `coracle down` removes their objects too. */
+  readonly otherManifests?: readonly string[];
   /** The file with the manifests of the backup agent. */
   readonly backupAgent?: string;
   /** The file of the module that creates the objects which differ for each installation; see generated-manifests.ts. */
@@ -84,7 +86,7 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
   const program = nameOrPath in bin ? nameOrPath : Object.keys(bin)[0];
   const backupAgent = join(systemsDir, nameOrPath, "backup-agent.yaml");
   const fileOf = (path: string): string => join(programsRoot, "systems", nameOrPath, path);
-  const { variant: defaultVariant, makes, backup, drill, ...settings } = coracle;
+  const { variant: defaultVariant, makes, backup, drill, otherManifests, ...settings } = coracle;
   return {
     tryNext: [],
     tryElsewhere: [],
@@ -92,6 +94,7 @@ export async function findSystem(nameOrPath: string, variant?: string): Promise<
     name: nameOrPath,
     manifests: await manifestsOf(nameOrPath, variant ?? defaultVariant),
     ...(program && { program, bin: fileOf(bin[program] as string) }),
+    ...(otherManifests && { otherManifests: otherManifests.map((file) => join(systemsDir, nameOrPath, file)) }),
     ...(existsSync(backupAgent) && { backupAgent }),
     ...(makes && { makes: fileOf(makes) }),
     ...(backup && { backup: fileOf(backup) }),

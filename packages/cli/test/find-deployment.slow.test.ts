@@ -3,10 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster } from "@coracle/cluster";
 import { createClient, fromKubeconfig, resources } from "@coracle/kube";
+import { root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { itemName, ofKind, planDeployment } from "../src/deployment.ts";
 import { findDeployment } from "../src/find-deployment.ts";
+import { readManifests } from "../src/manifests.ts";
 import { createNamespace } from "../src/namespaces/create.ts";
+import { withOtherManifests } from "../src/removal/other-manifests.ts";
 import { planRemoval } from "../src/removal/plan.ts";
 import { summarize } from "../src/summary.ts";
 import { findSystem } from "../src/systems.ts";
@@ -129,4 +132,27 @@ describe("down --delete-data", () => {
     for (const namespace of [undefined, "two"])
       expect((await removal(namespace, file)).names).toEqual(["statefulset/own"]);
   });
+});
+
+it.each([
+  { name: "mojave", file: "deploy.node.yaml", expected: "deployment/mojave-node-deployment" },
+  { name: "whitewater", file: "kubernetes-api/rbac.yaml", expected: "role/whitewater-pod-reader" },
+])("down of $name also deletes what $file has created, if that was applied", async ({ name, file, expected }) => {
+  const namespace = `other-${name}`;
+  await cluster.registry.create("namespaces", { metadata: { name: namespace } });
+  using client = await scoped({ flagNamespace: namespace });
+  const system = await findSystem(name);
+  const toDelete = async () =>
+    (await planRemoval(await withOtherManifests(await planDeployment(client, system)), false)).toDelete.map(itemName);
+  expect(await toDelete()).not.toContain(expected);
+
+  const others = await readManifests(join(root, "systems", name, "k8s", file));
+  const { items } = await planDeployment(client, system, others);
+  const { resource, object } = items.find((item) => itemName(item) === expected);
+  await kube.create(
+    resource,
+    { ...object, ...(object.spec && { spec: { ...object.spec, replicas: 0 } }) },
+    { namespace },
+  );
+  expect(await toDelete()).toContain(expected);
 });

@@ -19,6 +19,7 @@ import { findManager } from "../ownership.ts";
 import { runStep } from "../progress.ts";
 import { deleteAll, waitUntilGone } from "../removal/delete.ts";
 import { isClaim, usedBy } from "../removal/inventory.ts";
+import { withOtherManifests } from "../removal/other-manifests.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
 import { requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
@@ -29,7 +30,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
   const timeoutMs = timeoutOption(options.timeout, 120);
   const deletesData = options.deleteData === true;
   using kube = await connect(call);
-  const deployment = await deploymentOf(call, kube, name);
+  const deployment = await withOtherManifests(await deploymentOf(call, kube, name));
   const namespace = namespaceOf(deployment);
   const title = titleOf(deployment.system);
   const target = `${title} in namespace ${namespace}`;
