@@ -1,14 +1,43 @@
-/** Async primitives: a timeout as an AbortSignal, an abortable sleep, and a queue that runs tasks one at a time. */
+/** Async primitives: combined AbortSignals, an abortable sleep, and a queue that runs tasks one at a time. */
 
 /** The longest delay of a timer, about 24.8 days. Node.js replaces a longer one with 1 ms. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** A signal that aborts when `signal` does, or with a TimeoutError after `ms`. */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
-  const timeout = AbortSignal.timeout(ms);
-  // `AbortSignal.any` holds its sources weakly. Node.js 20 collects a timeout without a listener, which then never fires.
-  timeout.addEventListener("abort", ignore, { once: true });
-  return AbortSignal.any([signal, timeout]);
+  return anySignal([signal, AbortSignal.timeout(ms)]);
+}
+
+/**
+ * Like `AbortSignal.any`, for what is done again and again, such as a request. It is kept until one of the signals
+ * aborts, so one of them should end with the work. On Node.js 20, `AbortSignal.any` leaves a record in each signal for
+ * good, and lets a timeout be collected before it fires.
+ */
+export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
+  const first = signals.find(({ aborted }) => aborted);
+  if (first) return AbortSignal.abort(first.reason);
+  const controller = new AbortController();
+  const sets = signals.map(dependantsOf);
+  for (const set of sets) set.add(controller);
+  controller.signal.addEventListener("abort", () => {
+    for (const set of sets) set.delete(controller);
+  });
+  return controller.signal;
+}
+
+const dependants = new WeakMap<AbortSignal, Set<AbortController>>();
+
+/** They share one listener, because adding a listener takes time in proportion to those that a signal has. */
+function dependantsOf(signal: AbortSignal): Set<AbortController> {
+  const known = dependants.get(signal);
+  if (known) return known;
+  const controllers = new Set<AbortController>();
+  dependants.set(signal, controllers);
+  const abortAll = (): void => {
+    for (const controller of controllers) controller.abort(signal.reason);
+  };
+  signal.addEventListener("abort", abortAll, { once: true });
+  return controllers;
 }
 
 /** Resolves with true after `ms`, or at once with false if `signal` aborts. */

@@ -2,7 +2,7 @@
  * Collects a threshold of signatures for a bridge transaction. All signers are asked at once, so a slow or dishonest
  * one causes no delay.
  */
-import { pause } from "@coracle/base/async";
+import { anySignal, pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import type { YieldNow } from "../bridge/draft.ts";
@@ -36,7 +36,7 @@ export async function collect<Request>(
     quorums.every(({ threshold, keys }) => keys.filter((key) => signatures.has(key)).length >= threshold);
   if (isComplete()) return signatures;
   const done = new AbortController();
-  const signal = AbortSignal.any([options.signal, done.signal]);
+  const signal = anySignal([options.signal, done.signal]);
   const ended = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
   const reasons = new Map(signers.map((signer) => [signer, `no answer within ${timeoutMs} ms`]));
   const unanswered = new Set(signers);

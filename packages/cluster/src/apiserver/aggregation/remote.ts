@@ -4,7 +4,7 @@
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/).
  */
 import { pipeline } from "node:stream/promises";
-import { withTimeout } from "@coracle/base/async";
+import { anySignal, withTimeout } from "@coracle/base/async";
 import { StatusError } from "../../machinery/errors.ts";
 import { parseJsonText } from "../../machinery/json-text.ts";
 import type { ApiObject, Registry } from "../../machinery/types.ts";
@@ -66,7 +66,7 @@ export function openRemoteApis(registry: Registry, pki: Pki, stopping: AbortSign
         ...framingOf(request),
         ...identityHeaders(user),
       },
-      signal: AbortSignal.any([clientDisconnected.signal, stopping]),
+      signal: anySignal([clientDisconnected.signal, stopping]),
       body: request,
     });
     response.writeHead(upstreamResponse.statusCode ?? 502, withoutHopByHopHeaders(upstreamResponse.headers));

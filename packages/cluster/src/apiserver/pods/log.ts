@@ -1,5 +1,7 @@
 /** `kubectl logs`: determines the container, then forwards the bytes from the kubelet. */
+
 import { pipeline } from "node:stream/promises";
+import { anySignal } from "@coracle/base/async";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LogOptions } from "../../kubelet/types.ts";
 import { StatusError } from "../../machinery/errors.ts";
@@ -14,7 +16,7 @@ export const serveLog: ResourceHandler = async (context, call, resource) => {
   const options = logOptions(info.query, pod);
   if (!pod.spec?.nodeName) return sendText(response, 200, "");
   const abort = new AbortController();
-  const signal = AbortSignal.any([abort.signal, context.stopping]);
+  const signal = anySignal([abort.signal, context.stopping]);
   response.on("close", () => abort.abort());
   const log = await context.kubelet.logs({ namespace: info.namespace, name: info.name }, options, signal);
   response.writeHead(200, { "Content-Type": "text/plain", "Cache-Control": "no-cache, private" });

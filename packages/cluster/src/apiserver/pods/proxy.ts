@@ -2,6 +2,7 @@
  * `pods/NAME/proxy` and `services/NAME/proxy`: forwards HTTP requests to a pod
  * (https://kubernetes.io/docs/tasks/access-application-cluster/access-cluster-services/).
  */
+
 import {
   type ClientRequest,
   request as httpRequest,
@@ -11,6 +12,7 @@ import {
 } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { pipeline } from "node:stream/promises";
+import { anySignal } from "@coracle/base/async";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { StatusError } from "../../machinery/errors.ts";
 import { notFound } from "../../machinery/resources/errors.ts";
@@ -58,7 +60,7 @@ async function serve(context: ApiContext, call: ApiCall, find: FindTarget): Prom
   await admitConnection(context, call.user, info);
   const clientDisconnected = new AbortController();
   response.on("close", () => clientDisconnected.abort());
-  const signal = AbortSignal.any([clientDisconnected.signal, stopping]);
+  const signal = anySignal([clientDisconnected.signal, stopping]);
   const podResponse = await forward(call, target, targetPath(path), wanted.isTls, signal);
   const headers = withoutHopByHopHeaders(podResponse.headers);
   if (headers.location !== undefined) {

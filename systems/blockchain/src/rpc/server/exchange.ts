@@ -1,5 +1,7 @@
 /** Reads one HTTP request and sends its response, within the memory and concurrency limits of its clients. */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { anySignal } from "@coracle/base/async";
 import type { BufferBudget, BufferReservation } from "../../limits/buffer-budget.ts";
 import type { Semaphore } from "../../limits/semaphore.ts";
 import type { RestReply } from "../rest/content.ts";
@@ -50,7 +52,7 @@ export async function exchange(
   }
   if (clientLimits.calls.isFull) return void end(response, BUSY.status, BUSY.text);
   reservation.waitForClient(undefined);
-  const signal = AbortSignal.any([clientLimits.stopping, hungUp.signal]);
+  const signal = anySignal([clientLimits.stopping, hungUp.signal]);
   const run = (): Promise<RestReply> => reply(body, signal, reservation);
   const answered = await clientLimits.calls.run(
     signal,

@@ -1,7 +1,7 @@
 /** Each wallet is stored in one webserver pod, its "owner". This forwards requests about a wallet to its owner. */
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { withTimeout } from "@coracle/base/async";
+import { anySignal, withTimeout } from "@coracle/base/async";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Wallets } from "../../wallet/api.ts";
 import { hijack } from "../security-headers.ts";
@@ -100,7 +100,7 @@ export function createWalletRouter(
       }
       const isStream = ownerRule === "events";
       const signal = isStream
-        ? AbortSignal.any([endingStreams.signal, disconnectSignal(reply)])
+        ? anySignal([endingStreams.signal, disconnectSignal(reply)])
         : withTimeout(stopping.signal, FORWARD_TIMEOUT_MS);
       const { method, url, body } = request;
       const path = walletRequest.params?.name === undefined ? url : urlAtOwner(url, walletRequest.params.name);
