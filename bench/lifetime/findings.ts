@@ -18,10 +18,11 @@ const DAY_SECONDS = 86_400;
 export function findingsOf(system: System, entries: readonly Entry[]): Finding[] {
   const samples = ofType(entries, "sample");
   return (Object.keys(RESOURCES) as Resource[]).flatMap((resource) => {
-    const law = system.laws[resource] ?? RESOURCES[resource].law;
+    const lawOf = system.laws[resource] ?? RESOURCES[resource].law;
     const own = samples.filter((sample) => sample.resource === resource);
     const findings = groupBy(own, ({ member }) => member).map((series) => {
       const { member = "", limit } = series[0] ?? {};
+      const law = typeof lawOf === "function" ? lawOf(member) : lawOf;
       const points = series.map((sample) => {
         return { ...sample, days: (system.ageSeconds?.(sample, member) ?? sample.seconds) / DAY_SECONDS };
       });
@@ -70,9 +71,10 @@ export function describeRun(system: System, entries: readonly Entry[], drawing: 
 }
 
 function rowOf(finding: Finding): string[] {
-  const { resource, member, law, peak, limit, perDay, fullOnDay } = finding;
+  const { resource, member, law, peak, floor, limit, perDay, fullOnDay } = finding;
   const amount = (value: number | undefined): string => (value === undefined ? "" : formatAmount(resource, value));
-  const verdict = isFault(finding) ? `**${finding.finding}**` : finding.finding;
+  const name = isFault(finding) ? `**${finding.finding}**` : finding.finding;
+  const verdict = floor ? `${name}, from ${amount(floor.from)} to ${amount(floor.to)}` : name;
   const day = fullOnDay === undefined ? "" : fixed(fullOnDay, fullOnDay < 10 ? 1 : 0);
   return [resource, member, law.follows, amount(peak), amount(limit), verdict, amount(perDay), day];
 }

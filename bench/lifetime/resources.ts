@@ -24,8 +24,23 @@ export const RESOURCES = {
 
 export type Resource = keyof typeof RESOURCES;
 
-/** lease-log keeps 256 MiB for replicas, in segments of 32. */
-export const LEASE_LOG_LAW = flat(32 * MIB, { allowance: (256 + 32) * MIB });
+/** lease-log keeps 256 MiB for replicas, in segments of 32. Each segment is an open file. */
+export const LEASE_LOG = { segments: 256 / 32 + 1, segmentBytes: 32 * MIB, cacheBytes: 32 * MIB };
+export const LEASE_LOG_LAW = flat(LEASE_LOG.segmentBytes, { allowance: LEASE_LOG.segments * LEASE_LOG.segmentBytes });
+
+/** V8 shrinks the young generation of a quiet worker thread, and lets it grow again to two spaces of 16 MiB. */
+export const YOUNG_GENERATION_BYTES = 2 * 16 * MIB;
+
+/**
+ * The usual law, but members whose names match may add so much to what they have after their warm-up. Each amount must
+ * be a sum of bounds in the product. One that is fitted to a run would hide that run's leak.
+ */
+export const allowing =
+  (resource: Resource, ...allowances: readonly (readonly [members: RegExp, amount: number])[]) =>
+  (member: string): Law => {
+    const [, allowance] = allowances.find(([members]) => members.test(member)) ?? [];
+    return { ...RESOURCES[resource].law, ...(allowance !== undefined && { allowance, isAllowanceOnTop: true }) };
+  };
 
 export function formatAmount(resource: Resource, value: number): string {
   const { unit, per } = RESOURCES[resource];

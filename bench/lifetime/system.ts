@@ -53,8 +53,8 @@ export interface System {
   readonly canCompact?: boolean;
   /** Other users for a run with `--size`, and what its page says of them. */
   readonly forSizes?: Pick<System, "connect"> & { readonly note: string };
-  /** Where they differ from the usual ones. */
-  readonly laws: Partial<Record<Resource, Law>>;
+  /** Where they differ from the usual ones: for all members, or by a member's name. */
+  readonly laws: Partial<Record<Resource, Law | ((member: string) => Law)>>;
   /** How long a member would have run with the manifests' settings to get this far. Default: as long as the run. */
   ageSeconds?(moment: Moment, member: string): number;
 }

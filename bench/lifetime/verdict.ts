@@ -2,7 +2,8 @@
  * Judges how one resource of one member develops. Pure.
  *
  * Memory, logs and archives rise and fall by design, so a peak proves nothing. What counts is the floor: the lowest value
- * in each of four windows. A leak lifts it in every window, a warm-up less and less, and a single event only once.
+ * in each of four windows. A leak lifts it in every window, a warm-up less and less, and a single event only once. Only
+ * the first is a fault, but none of them is flat.
  */
 
 export interface Law {
@@ -12,6 +13,8 @@ export interface Law {
   readonly noise: number;
   /** It fills up to this by design, as a log does before it is trimmed. */
   readonly allowance?: number;
+  /** Whether the allowance comes on top of the first window's floor, as caches do on top of a process. */
+  readonly isAllowanceOnTop?: boolean;
   /** The most that the live data can explain. */
   readonly max?: number;
   /** For how long after the start of a process it rises anyway. */
@@ -28,11 +31,24 @@ export interface Point {
 }
 
 const FAULTS = ["above its limit", "more than the live data needs", "keeps rising", "rises ever faster"] as const;
+/** The floor has risen by more than the noise, but that proves no leak. */
+const RISES = ["levels off", "rises in steps", "rises within its allowance"] as const;
+const LASTING_GROWTH = ["keeps rising", "rises ever faster", "grows with the history"] as const;
+
+type Finding = (typeof FAULTS | typeof RISES | typeof LASTING_GROWTH)[number] | "flat" | "too short for a trend";
+
+/** The floors of the first window and of the last. */
+interface Rise {
+  readonly from: number;
+  readonly to: number;
+}
 
 export interface Verdict {
-  readonly finding: (typeof FAULTS)[number] | "flat" | "grows with the history" | "too short for a trend";
+  readonly finding: Finding;
   readonly peak: number;
-  /** Only if it grows. */
+  /** Only if it has risen, although it does not follow the history. */
+  readonly floor?: Rise;
+  /** Only if it grows without an end in sight. */
   readonly perDay?: number;
   /** The day of service on which it reaches its limit at that rate. */
   readonly fullOnDay?: number;
@@ -45,7 +61,9 @@ const MIN_STEP_SHARE = 1 / 6;
 /** With quadratic growth, the second half of a run is three times as steep as the first. */
 const MAX_ACCELERATION = 2;
 
-export const isFault = ({ finding }: Verdict): boolean => FAULTS.some((fault) => fault === finding);
+const isAmong = (findings: readonly Finding[], finding: Finding): boolean => findings.includes(finding);
+
+export const isFault = ({ finding }: Verdict): boolean => isAmong(FAULTS, finding);
 
 /** `points` are in the order of time, and `limit` is that of the manifests. */
 export function judge(points: readonly Point[], law: Law, limit = Infinity): Verdict {
@@ -54,18 +72,40 @@ export function judge(points: readonly Point[], law: Law, limit = Infinity): Ver
   const trend = trendOf(warm, law);
   const finding =
     peak > limit ? "above its limit" : peak > (law.max ?? Infinity) ? "more than the live data needs" : trend;
-  const perDay = trend === "flat" || trend === "too short for a trend" ? 0 : rateOf(lastPart(warm, 1 / 2));
+  const verdict = { finding, peak, ...(isAmong([...RISES, "keeps rising"], trend) && { floor: largestRise(warm) }) };
+  const perDay = isAmong(LASTING_GROWTH, trend) ? rateOf(lastPart(warm, 1 / 2)) : 0;
   const last = points.at(-1);
-  if (!last || perDay <= 0) return { finding, peak };
-  return { finding, peak, perDay, ...(limit < Infinity && { fullOnDay: last.days + (limit - last.value) / perDay }) };
+  if (!last || perDay <= 0) return verdict;
+  return { ...verdict, perDay, ...(limit < Infinity && { fullOnDay: last.days + (limit - last.value) / perDay }) };
 }
 
-function trendOf(points: readonly Point[], { follows, noise, allowance = 0 }: Law): Verdict["finding"] {
+function trendOf(points: readonly Point[], { follows, noise, allowance = 0, isAllowanceOnTop }: Law): Finding {
   if (points.length < MIN_POINTS) return "too short for a trend";
   if (follows === "history") return accelerates(points, noise) ? "rises ever faster" : "grows with the history";
-  const counted = points.map((point) => ({ ...point, value: Math.max(point.value, allowance) }));
-  const rise = Math.max(steadyRise(lastPart(counted, 3 / 4)), lateRise(counted), riseBetweenRestarts(counted));
-  return rise > noise ? "keeps rising" : "flat";
+  const [first, , third, last] = floorsOf(points);
+  const allowed = allowance + (isAllowanceOnTop ? first : 0);
+  const counted = points.map((point) => ({ ...point, value: Math.max(point.value, allowed) }));
+  if (lastingRise(counted) > noise) return "keeps rising";
+  if (lastingRise(points) > noise) return "rises within its allowance";
+  if (!endsHigher(points, noise)) return "flat";
+  return last - third < (last - first) * MIN_STEP_SHARE ? "levels off" : "rises in steps";
+}
+
+const lastingRise = (points: readonly Point[]): number =>
+  Math.max(steadyRise(lastPart(points, 3 / 4)), lateRise(points), riseBetweenRestarts(points));
+
+/** The last tooth of a slow sawtooth also lifts the last floor, but neither the one before, nor above earlier teeth. */
+function endsHigher(points: readonly Point[], noise: number): boolean {
+  const [first, , third, last] = floorsOf(points);
+  const firstHalf = points.slice(0, points.length / 2);
+  return Math.min(third, last) - first > noise || firstHalf.every(({ value }) => last - value > noise);
+}
+
+/** In the whole series, or in one process if restarts hide it. */
+function largestRise(points: readonly Point[]): Rise {
+  const parts = [points, ...byProcess(points).filter((own) => own.length >= WINDOWS)];
+  const rises = parts.map(floorsOf).map(([from, , , to]) => ({ from, to }));
+  return rises.reduce((largest, rise) => (rise.to - rise.from > largest.to - largest.from ? rise : largest));
 }
 
 /** A process that has not lived for twice its warm-up says nothing. */
@@ -74,11 +114,11 @@ function afterWarmUp(points: readonly Point[], { warmUpSeconds = 0 }: Law): read
   return to - from < 2 * warmUpSeconds ? [] : points.filter(({ seconds }) => seconds >= from + warmUpSeconds);
 }
 
-function floorsOf(points: readonly Point[]): number[] {
+function floorsOf(points: readonly Point[]): readonly [number, number, number, number] {
   const edge = (window: number): number => Math.round((window * points.length) / WINDOWS);
-  return Array.from({ length: WINDOWS }, (_, window) =>
-    points.slice(edge(window), edge(window + 1)).reduce((lowest, { value }) => Math.min(lowest, value), Infinity),
-  );
+  const floorOf = (window: number): number =>
+    points.slice(edge(window), edge(window + 1)).reduce((lowest, { value }) => Math.min(lowest, value), Infinity);
+  return [floorOf(0), floorOf(1), floorOf(2), floorOf(3)];
 }
 
 /** How far the floor rises, if it does so in each window. Otherwise 0. */
@@ -93,7 +133,7 @@ function steadyRise(points: readonly Point[]): number {
 /** A leak that begins late. Unlike the last tooth of a slow sawtooth, it ends above all that came before. */
 function lateRise(points: readonly Point[]): number {
   const late = lastPart(points, 1 / 3);
-  const lastFloor = floorsOf(late).at(-1) ?? 0;
+  const lastFloor = floorsOf(late)[3];
   return points.slice(0, -late.length).every(({ value }) => value < lastFloor) ? steadyRise(late) : 0;
 }
 

@@ -1,8 +1,9 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { planRounds } from "../../bench/lifetime/plan.ts";
+import { allowing, RESOURCES } from "../../bench/lifetime/resources.ts";
 import { describeScaling, faultOfCosts, faultsOfScaling } from "../../bench/lifetime/scaling.ts";
-import { judge, type Law } from "../../bench/lifetime/verdict.ts";
+import { isFault, judge, type Law } from "../../bench/lifetime/verdict.ts";
 
 const SECONDS = 3600;
 const FLAT: Law = { follows: "nothing", noise: 16 };
@@ -26,11 +27,19 @@ describe("a resource that must not grow", () => {
     ["a constant", series(() => 100)],
     ["a sawtooth", series((seconds) => 100 + (seconds % 300))],
     ["a sawtooth whose last tooth fills a third of the run", series((seconds) => 100 + (seconds % 1200))],
-    ["a slow warm-up", series((seconds) => warmUp(seconds / 5))],
-    ["a single step", series((seconds) => (seconds < 2000 ? 100 : 300))],
     ["a rise within the noise", series((seconds) => 100 + seconds / 400)],
   ])("is flat with %s", (_, points) => {
     expect(judge(points, FLAT).finding).toBe("flat");
+  });
+
+  it.each([
+    ["levels off", "a slow warm-up", series((seconds) => warmUp(seconds / 5)), 50, 200],
+    ["levels off", "an early step", series((seconds) => (seconds < 1000 ? 100 : 300)), 100, 300],
+    ["rises in steps", "a late step", series((seconds) => (seconds < 2000 ? 100 : 300)), 100, 300],
+  ])("%s with %s, which is no fault, and says from what to what", (finding, _, points, from, to) => {
+    const verdict = judge(points, FLAT);
+    expect(verdict).toMatchObject({ finding, floor: { from: expect.closeTo(from, -1), to: expect.closeTo(to, -1) } });
+    expect([isFault(verdict), verdict.perDay]).toEqual([false, undefined]);
   });
 
   it.each([
@@ -42,6 +51,11 @@ describe("a resource that must not grow", () => {
     ["a start that takes more each time", series((seconds, age) => 100 + (seconds - age) / 50, 200)],
   ])("keeps rising with %s", (_, points) => {
     expect(judge(points, FLAT).finding).toBe("keeps rising");
+  });
+
+  it("shows the rise within a process if restarts hide it", () => {
+    const points = series((_, age) => 100 + age / 3, 400);
+    expect(judge(points, FLAT).floor).toEqual({ from: expect.closeTo(100, -1), to: expect.closeTo(200, -1) });
   });
 
   it("is flat if it only warms up after each restart", () => {
@@ -56,8 +70,21 @@ describe("a resource that must not grow", () => {
 
   it("may fill its allowance, but not go on", () => {
     const points = series((seconds) => seconds / 10);
-    expect(judge(points, { ...FLAT, allowance: 400 }).finding).toBe("flat");
+    expect(judge(points, { ...FLAT, allowance: 400 }).finding).toBe("rises within its allowance");
+    expect(isFault(judge(points, { ...FLAT, allowance: 400 }))).toBe(false);
     expect(judge(points, { ...FLAT, allowance: 200 }).finding).toBe("keeps rising");
+  });
+
+  it("may fill its caches on top of what it began with, but not go on", () => {
+    const points = series((seconds) => 1000 + seconds / 10);
+    const findingWith = (allowance: number) => judge(points, { ...FLAT, allowance, isAllowanceOnTop: true }).finding;
+    expect([findingWith(400), findingWith(200)]).toEqual(["rises within its allowance", "keeps rising"]);
+  });
+
+  it("has an allowance for caches only in the members that have them", () => {
+    const lawOf = allowing("memory", [/^kvstore-\d/, 100]);
+    expect(lawOf("kvstore-1")).toEqual({ ...RESOURCES.memory.law, allowance: 100, isAllowanceOnTop: true });
+    expect(lawOf("kvstore-backup-agent")).toEqual(RESOURCES.memory.law);
   });
 
   it("fails with one value above the manifests' limit, or above what the live data needs", () => {

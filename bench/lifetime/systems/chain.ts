@@ -15,6 +15,9 @@ export const CHAIN_LAWS: System["laws"] = {
   "objects in the archive": { follows: "history", noise: 100 },
 };
 
+/** The EVM caches 32,768 rows of the state, and on the thread of JSON-RPC 1,024 headers of at most 4,000 bytes. */
+export const EVM_CACHES = { rowBytes: 10 * MIB, headerBytes: 1024 * 4000 };
+
 export const PAYMENT_MS = 500;
 
 interface Payments {

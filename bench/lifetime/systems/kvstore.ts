@@ -4,7 +4,7 @@ import { Client } from "../../../systems/kvstore/dist/index.js";
 import { defer } from "../../harness/cleanup.ts";
 import { type Cluster, serviceAddress } from "../cluster.ts";
 import { readKustomization } from "../manifests.ts";
-import { LEASE_LOG_LAW } from "../resources.ts";
+import { allowing, LEASE_LOG, LEASE_LOG_LAW, MIB } from "../resources.ts";
 import type { System } from "../system.ts";
 import { archiveLaws, type Pair, STORE_AGENT, STORE_STEP_MS, type StoreClient, storeWorkload } from "./store.ts";
 
@@ -15,6 +15,12 @@ const COLLECTION_SIZE = 500;
 const STEPS_PER_CONNECTION = 10;
 /** With the usual values, 5 GB would be five million keys, and the run would take several times as long. */
 const LARGE_VALUE_BYTES = 4000;
+
+const MEMBERS = /^kvstore-\d/;
+/** There is one for keys and one for the parts of collections, each with a 32nd of the memory limit. */
+const ROW_CACHE_BYTES = (1024 / 32) * MIB;
+/** It passes rows to the thread that writes. Its pages take memory from their first use on, as by a restore. */
+const STAGING_BUFFER_BYTES = 34 * MIB;
 
 type Commands = readonly (readonly (string | Buffer)[])[];
 
@@ -79,6 +85,8 @@ export const kvstore: System = {
   ownBackup: (address, dir) => ["systems/kvstore/bin/kvstore.js", "backup", dir, "--host", address],
   canCompact: true,
   laws: {
+    memory: allowing("memory", [MEMBERS, 2 * ROW_CACHE_BYTES + STAGING_BUFFER_BYTES + LEASE_LOG.cacheBytes]),
+    "open files": allowing("open files", [MEMBERS, LEASE_LOG.segments]),
     // Pages are two thirds full, and a restore holds the data twice.
     files: { follows: "live data", noise: LIVE_BYTES / 2, allowance: 3 * LIVE_BYTES, max: 6 * LIVE_BYTES },
     log: LEASE_LOG_LAW,

@@ -8,8 +8,9 @@ import { resources } from "@coracle/kube";
 import { type DevelopmentAccount, mnemonicAccounts } from "../../../packages/evm/dist/index.js";
 import { type Cluster, serviceAddress } from "../cluster.ts";
 import { adjust, type Manifest, parseManifests, readKustomization, readManifests } from "../manifests.ts";
+import { allowing, YOUNG_GENERATION_BYTES } from "../resources.ts";
 import type { Pace, System } from "../system.ts";
-import { CHAIN_AGENT, CHAIN_LAWS, PAYMENT_MS, paymentWorkload } from "./chain.ts";
+import { CHAIN_AGENT, CHAIN_LAWS, EVM_CACHES, PAYMENT_MS, paymentWorkload } from "./chain.ts";
 
 const [VALIDATOR, FOLLOWER, SPARE] = ["mezo-node-0", "mezo-node-1", "mezo-node-2"];
 const BLOCK_SECONDS = 3;
@@ -24,6 +25,8 @@ const FOLLOWER_SETTINGS = {
   // On a busy machine, a node that gave up sooner would execute all blocks instead.
   MEZOD_STATESYNC_DISCOVERY_TIME: "120s",
 };
+/** JSON-RPC and CometBFT's RPC each have a thread. */
+const NODE_CACHE_BYTES = EVM_CACHES.rowBytes + EVM_CACHES.headerBytes + 2 * YOUNG_GENERATION_BYTES;
 
 const testnetDir = ({ home }: Cluster): string => join(home, "testnet");
 const manifestsDir = ({ checkout }: Cluster): string => join(checkout, "systems/mezo/k8s");
@@ -73,7 +76,7 @@ export const mezo: System = {
   victim: `${FOLLOWER}-0`,
   scaled: SPARE,
   spare: (cluster) => follower(cluster, SPARE, 0),
-  laws: CHAIN_LAWS,
+  laws: { ...CHAIN_LAWS, memory: allowing("memory", [/^mezo-node-/, NODE_CACHE_BYTES]) },
   // Ethereum has no setting for its pace.
   ageSeconds: ({ seconds, height }, member) => (member.includes("ethereum") ? seconds : height * BLOCK_SECONDS),
 };

@@ -9,11 +9,13 @@ import { custodyText, publicKeyOf } from "../../../systems/mojave/dist/custody/s
 import { podAddress, serviceAddress, waitFor } from "../cluster.ts";
 import { send } from "../http.ts";
 import { adjust, type Manifest, readKustomization, type Variables } from "../manifests.ts";
-import { LEASE_LOG_LAW } from "../resources.ts";
+import { allowing, LEASE_LOG, LEASE_LOG_LAW, YOUNG_GENERATION_BYTES } from "../resources.ts";
 import type { System } from "../system.ts";
-import { CHAIN_AGENT, CHAIN_LAWS, PAYMENT_MS, paymentWorkload } from "./chain.ts";
+import { CHAIN_AGENT, CHAIN_LAWS, EVM_CACHES, PAYMENT_MS, paymentWorkload } from "./chain.ts";
 
 const SEQUENCERS = "mojave-sequencer-deployment";
+/** JSON-RPC has a thread. */
+const NODE_CACHE_BYTES = EVM_CACHES.rowBytes + EVM_CACHES.headerBytes + YOUNG_GENERATION_BYTES;
 const [payer] = randomAccounts(1) as [DevelopmentAccount];
 
 const secret = (name: string, stringData: Variables): Manifest => ({
@@ -66,7 +68,19 @@ export const mojave: System = {
   scaled: "mojave-node",
   leader: `${SEQUENCERS}-0`,
   lease: { name: "sequencer-leader", statefulSet: SEQUENCERS },
-  laws: { ...CHAIN_LAWS, log: LEASE_LOG_LAW },
+  laws: {
+    ...CHAIN_LAWS,
+    log: LEASE_LOG_LAW,
+    memory: allowing(
+      "memory",
+      [/^mojave-sequencer/, NODE_CACHE_BYTES + LEASE_LOG.cacheBytes],
+      [/^mojave-node/, NODE_CACHE_BYTES],
+      // A prover executes batches on a thread.
+      [/^mojave-prover/, YOUNG_GENERATION_BYTES],
+      [/^mojave-signer/, EVM_CACHES.rowBytes],
+    ),
+    "open files": allowing("open files", [/^mojave-sequencer/, LEASE_LOG.segments]),
+  },
   // Bitcoin keeps its pace, which still allows about one commitment for each batch.
   ageSeconds: ({ seconds, height }, member) => (member.includes("bitcoin") ? seconds : height),
 };
