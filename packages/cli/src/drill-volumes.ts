@@ -2,7 +2,7 @@
  * Keeps a copy of a service's volumes during the default drill. A bug that the drill brings out can destroy the data at
  * every member, such as an empty leader that the others follow.
  */
-import { constants, cp, lstat, mkdir, mkdtemp, rm } from "node:fs/promises";
+import { constants, cp, lstat, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type DrillContext, DrillError, injectFault } from "@coracle/drill";
 import { nameOf, resource, resources } from "@coracle/kube";
@@ -12,6 +12,15 @@ import type { ClusterRef } from "./hints.ts";
 const persistentVolumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 const MAX_BYTES = 2 ** 30;
 const MAX_PAUSE_MS = 60_000;
+
+/** What can't be read shows no write. */
+export async function hasNewerFile(path: string, sinceMs: number): Promise<boolean> {
+  const stats = await lstat(path).catch(() => undefined);
+  if (!stats?.isDirectory()) return stats?.isFile() === true && stats.mtimeMs >= sinceMs;
+  for (const name of await readdir(path).catch(() => []))
+    if (await hasNewerFile(join(path, name), sinceMs)) return true;
+  return false;
+}
 
 export class VolumeCopy {
   readonly #cluster: ClusterRef;
@@ -33,6 +42,16 @@ export class VolumeCopy {
       await this.discard();
       throw refusal((error as Error).message);
     }
+  }
+
+  /** Whether a file of the pod's volumes has changed since that time of day. Undefined if they are not on this machine. */
+  async hasChangedSince(context: DrillContext, pod: Pod, sinceMs: number): Promise<boolean | undefined> {
+    if (this.#cluster.context !== undefined) return undefined;
+    for (const volume of pod.spec?.volumes ?? []) {
+      const folder = await this.#folderOf(context, pod, volume);
+      if (folder && (await hasNewerFile(folder, sinceMs))) return true;
+    }
+    return false;
   }
 
   async discard(): Promise<void> {

@@ -42,6 +42,8 @@ export interface DrillContext extends UndoRecorder {
    * under which a faulty system could destroy all copies of its data.
    */
   keepVolumes?(pods: readonly Pod[]): Promise<void>;
+  /** Whether a file in the pod's volumes has changed since that time of day. Undefined if that can't be seen from here. */
+  hasWrittenSince?(pod: Pod, sinceMs: number): Promise<boolean | undefined>;
   /** Asks the system what only this pod's disks have. Faults that would destroy it are skipped. */
   findLosses?(pod: string): Promise<readonly Loss[]>;
 }

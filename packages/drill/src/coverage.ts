@@ -2,20 +2,46 @@
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 
+/** What the rounds before the reported one have shown, in a drill with a duration. All of them have passed. */
+export interface EarlierRounds {
+  readonly rounds: number;
+  /** Acknowledged and checked. */
+  readonly writes: number;
+  readonly failovers: number;
+  /** Those that took full effect. */
+  readonly faults: readonly FaultName[];
+}
+
 interface FaultsRun {
+  readonly earlier?: EarlierRounds | undefined;
   readonly faults: readonly FaultReport[];
   readonly skipped: readonly { readonly fault: FaultName }[];
 }
 
 /** The classes of failure that a stateful service meets, each with the faults that test it. */
 const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
-  crashes: ["kill", "kill-pod", "outage", "reboot", "power-loss", "power-loss-one"],
-  "process pauses": ["pause", "pause-followers", "lagging-follower"],
-  "network partitions": ["partition", "minority", "one-way", "clock-partition"],
-  "loss of unsynced writes": ["power-loss", "power-loss-one"],
+  crashes: [
+    "kill",
+    "kill-pod",
+    "outage",
+    "reboot",
+    "power-loss",
+    "power-loss-one",
+    "power-loss-failover",
+    "election-crash",
+    "snapshot",
+  ],
+  "process pauses": ["pause", "pause-partition", "cut-link", "pause-followers", "lagging-follower"],
+  "network partitions": ["partition", "minority", "one-way", "clock-partition", "pause-partition"],
+  "loss of unsynced writes": ["power-loss", "power-loss-one", "power-loss-failover"],
   "clock jumps": ["clock-forward", "clock-back", "clock-partition"],
   "loss of a disk": ["wipe"],
   "disk corruption": ["bit-flip", "lost-tail"],
+  "a single cut link": ["cut-link"],
+  "a leader that wakes up cut off": ["pause-partition"],
+  "a crash during an election": ["election-crash"],
+  "a power loss without the leader's disk": ["power-loss-failover"],
+  "catching up and restarting from snapshots": ["snapshot"],
 };
 
 /** The faults that end the leader's process. It may be back before another member takes over. */
@@ -30,14 +56,32 @@ export const skippedOf = ({ skipped, faults }: FaultsRun): string[] => [
   ...new Set([...skipped.map(({ fault }) => fault), ...faults.flatMap(({ untried }) => untried ?? [])]),
 ];
 
-const untestedClasses = ({ faults }: FaultsRun): string[] =>
-  Object.entries(FAILURE_CLASSES)
-    .filter(([, names]) => !faults.some(({ fault }) => names.includes(fault)))
+export const failoversOf = ({ faults, earlier }: FaultsRun): number =>
+  (earlier?.failovers ?? 0) + faults.filter(isFailover).length;
+
+/** A fault of which a part did not take place proves nothing about its class. */
+const effectiveFaults = ({ faults, earlier }: FaultsRun): FaultName[] => [
+  ...new Set([...(earlier?.faults ?? []), ...faults.flatMap(({ fault, untried }) => (untried ? [] : [fault]))]),
+];
+
+/** Adds a round to those before it. */
+export const tallyOf = (run: FaultsRun & { readonly operations: { readonly writes: number } }): EarlierRounds => ({
+  rounds: (run.earlier?.rounds ?? 0) + 1,
+  writes: (run.earlier?.writes ?? 0) + run.operations.writes,
+  failovers: failoversOf(run),
+  faults: effectiveFaults(run),
+});
+
+function untestedClasses(run: FaultsRun): string[] {
+  const effective = effectiveFaults(run);
+  return Object.entries(FAILURE_CLASSES)
+    .filter(([, names]) => !names.some((name) => effective.includes(name)))
     .map(([name]) => name);
+}
 
 /** Everything that the verdict says nothing about. */
 export const untriedOf = (run: FaultsRun): string[] => [
-  ...(run.faults.some(isFailover) ? [] : ["failover"]),
+  ...(failoversOf(run) > 0 ? [] : ["failover"]),
   ...skippedOf(run),
   ...untestedClasses(run),
 ];
@@ -63,12 +107,14 @@ export function withoutFailover({ faults }: FaultsRun): string[] {
 
 /** The limits of a pass, each as a title and a phrase. */
 export function coverageOf(run: FaultsRun): (readonly [string, string])[] {
-  const names = [...new Set(run.faults.map(({ fault }) => fault))].join(", ") || "no fault";
-  const count = run.faults.filter(isFailover).length;
+  const names = [...new Set([...(run.earlier?.faults ?? []), ...run.faults.map(({ fault }) => fault)])];
+  const count = failoversOf(run);
   const failovers = count > 1 ? `${count} failovers` : `${count || "no"} failover`;
   const untested = untestedClasses(run).join(", ");
+  const tested = Object.keys(FAILURE_CLASSES).filter((name) => !untestedClasses(run).includes(name));
   return [
-    ["Shown", `clients saw no anomaly under ${names}, with ${failovers}`],
+    ["Shown", `clients saw no anomaly under ${names.join(", ") || "no fault"}, with ${failovers}`],
+    ...(tested.length > 0 ? [["Tested", tested.join(", ")] as const] : []),
     ...(untested ? [["Not tested", untested] as const] : []),
   ];
 }

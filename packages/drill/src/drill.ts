@@ -9,17 +9,27 @@ import { DrillError, isDrillError } from "./errors.ts";
 import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
-import { type LoadOptions, readBack, readBackAtMembers, startLoad } from "./load.ts";
+import { type LoadOptions, measureRoundTrip, readBack, readBackAtMembers, startLoad } from "./load.ts";
 import { followMembers } from "./members.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
 import { type DrillProgress, followProgress } from "./progress.ts";
 import { HistoryRecorder } from "./recorder.ts";
-import { concludeReport, type DowntimeReport, type DrillReport, NOTHING_SHOWN, unreachableMessage } from "./report.ts";
+import {
+  beforeFaultMessage,
+  concludeReport,
+  type DowntimeReport,
+  type DrillReport,
+  NOTHING_SHOWN,
+  unreachableMessage,
+  unreadSentences,
+} from "./report.ts";
+import { type Round, runRounds } from "./rounds.ts";
 import { findRoute } from "./routes.ts";
 import { comparisonFacts } from "./storage/comparison.ts";
 import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
+import { UNMEASURED_ROUND_TRIP_MS } from "./time-limit.ts";
 import { checkHistory } from "./verdict.ts";
 
 export interface RunDrillOptions {
@@ -34,6 +44,8 @@ export interface RunDrillOptions {
    * lighter, and stops at the first anomaly. Default: not at all.
    */
   readonly rounds?: number | undefined;
+  /** Repeats the whole drill with new seeds for this long. The default plan then has no limit of two minutes. */
+  readonly durationMs?: number | undefined;
   readonly seed: number;
   readonly clients: number;
   /** Relative weights of the operations, by name; if empty, the plug-in's defaults. */
@@ -67,9 +79,24 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);
   if (options.faults.includes("reshard") && !options.plugin.shards)
     throw new DrillError("bad-plan", `There is no fault reshard for ${options.system}: it has no shards.`);
+  const { context } = options;
+  // Only a copy from before the first fault is known to be sound.
+  let copying: Promise<void> | undefined;
+  const keepVolumes: DrillContext["keepVolumes"] = async (pods) => {
+    copying ??= context.keepVolumes?.(pods);
+    await copying;
+  };
+  return runRounds(options, (round) =>
+    runRound({ ...options, ...round, context: round.endsAtMs === undefined ? context : { ...context, keepVolumes } }),
+  );
+}
+
+async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> {
+  const { earlier } = options;
   const startedAt = new Date().toISOString();
   const recorder = new HistoryRecorder<unknown, unknown>();
   const members = await followMembers(options.context, options.plugin.port);
+  members.roundTripMs = UNMEASURED_ROUND_TRIP_MS;
   const terms = await followTerms(options.context, options.plugin, members, () => recorder.now()).catch((error) => {
     members.stop();
     throw error;
@@ -81,13 +108,14 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     const load = loadOf(options, members, recorder, prefixOf(startedAt, options.seed));
     await run.begin();
     members.service = await findRoute(options.context, members, options.plugin.port);
+    members.roundTripMs = await measureRoundTrip(load);
     const running = startLoad(load);
     const endProgress = followProgress(options.progress, recorder, run, terms);
     let earlyEnd: EarlyEnd | undefined;
     try {
       earlyEnd = await run.injectAll(running).then(
         () => undefined,
-        (error) => earlyEndOf(error, run),
+        (error) => earlyEndOf(error, run, recorder, earlier !== undefined),
       );
     } finally {
       await running.stop().finally(endProgress);
@@ -110,7 +138,8 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
       clients,
       mix: load.mix,
       faults: run.reports,
-      skipped: run.skipped,
+      skipped: run.skipped.filter(({ fault }) => !earlier?.faults.includes(fault)),
+      ...(earlier && { earlier }),
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
       ...checkHistory(recorder.history, options.plugin, recorder.lastWrites, recorder.refusedWrites),
@@ -118,8 +147,14 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
       slices,
       ...comparisonFacts(comparison),
       note: options.plugin.note?.(members),
-      ...(hasWaitedInVain(run.reports) && { noVerdict: NOBODY_TOOK_OVER }),
+      ...(hasWaitedInVain(run.reports) && !earlier?.failovers && { noVerdict: NOBODY_TOOK_OVER }),
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
+      ...(run.reports.length === 0 &&
+        !earlier &&
+        unread.length > 0 && {
+          unread: [],
+          noVerdict: beforeFaultMessage(unreadSentences(unread).join(""), recorder.commonestError()),
+        }),
       ...earlyEnd,
     };
     return concludeReport(facts);
@@ -138,7 +173,14 @@ const hasWaitedInVain = (reports: readonly FaultReport[]): boolean =>
 type EarlyEnd = Pick<DrillReport, "gaveUp" | "noVerdict">;
 
 /** Returns why the drill ended early. What was done until then still gets a report. */
-function earlyEndOf(error: unknown, run: FaultRun): EarlyEnd {
+function earlyEndOf(
+  error: unknown,
+  run: FaultRun,
+  recorder: HistoryRecorder<unknown, unknown>,
+  isLaterRound: boolean,
+): EarlyEnd {
+  if (isDrillError(error, "not-settled") && !isLaterRound && run.reportsWithCurrent().length === 0)
+    return { noVerdict: beforeFaultMessage(error.message, recorder.commonestError()) };
   const unfinished = run.reportsWithCurrent().slice(run.reports.length);
   const notes = [...unfinished.map((fault) => `The last fault was ${faultText(fault)}.`), ...run.data.takeNotes()];
   if (isDrillError(error, "not-settled")) return { gaveUp: [error.message, ...notes].join(" ") };

@@ -7,20 +7,23 @@ import { copiesOf } from "@coracle/backup";
 import { Random } from "@coracle/sim";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
+import { faultReportOf } from "./fault-report.ts";
 import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
 import type { Load } from "./load.ts";
 import type { Members } from "./members.ts";
-import { defaultPlan, failoverTimeoutMs, isNeedless, type Step, shuffled, whySkipped } from "./plan.ts";
-import { preparePlan } from "./plan-facts.ts";
+import { defaultPlan, failoverTimeoutMs, isNeedless, type PlanFacts, reordered, shuffled, whySkipped } from "./plan.ts";
+import { isInMemory, preparePlan } from "./plan-facts.ts";
 import { findStuckPod, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
+import type { Round } from "./rounds.ts";
 import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
-import { longestGap, writesContinue } from "./verdict.ts";
+import { timeLimitMs } from "./time-limit.ts";
+import { writesContinue } from "./verdict.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
 
 export type FaultRunOptions = Pick<
@@ -37,14 +40,15 @@ export type FaultRunOptions = Pick<
   | "dataChecks"
   | "signal"
   | "report"
->;
+> &
+  Round;
 
 /** Fault-free time before the first fault and after the last. */
 const QUIET_MS = 1000;
 /** How long a fault that forces a failover stays in force after the new leader's first write. */
 const HOLD_AFTER_FAILOVER_MS = 500;
 /** In the default plan it outlasts a client's timeout, so that new requests wait at a frozen leader when it wakes up. */
-const PLAN_HOLD_AFTER_FAILOVER_MS = 1500;
+const PLAN_HOLD_IN_TIME_LIMITS = 1.5;
 /** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
 const BURST_MS = 200;
 const POLL_MS = 25;
@@ -62,7 +66,7 @@ export class FaultRun {
   readonly #reports: FaultReport[] = [];
   readonly #skipped: SkippedFault[] = [];
   /** Undefined if the user has named the faults. */
-  #plan: readonly Step[] | undefined;
+  #plan: PlanFacts | undefined;
   #load: Load | undefined;
   /** Number of pods when the system was last settled. */
   #podCount = 0;
@@ -90,9 +94,14 @@ export class FaultRun {
   async injectAll(load?: Load): Promise<void> {
     const { faults: names, rounds = 1, report } = this.#options;
     this.#load = load;
+    const loadStartedAt = Date.now();
     await this.#sleep(QUIET_MS);
     // Downtime counts from the last write before a fault, and slow clients have made none yet.
     if (load) await this.#wait(() => this.#pendingWriteSince(0));
+    if (this.#plan) {
+      const { context, plugin } = this.#options;
+      this.#plan = { ...this.#plan, isInMemory: await isInMemory(context, plugin, this.#members, loadStartedAt) };
+    }
     for (const [n, name] of shuffled(names, this.#random).entries())
       await this.#runFault(name, this.#announce(name, n, names.length));
     for (let round = 0; this.#plan && round < rounds; round++) if (await this.#followPlan(this.#plan)) break;
@@ -101,7 +110,10 @@ export class FaultRun {
   }
 
   /** Resolves with whether it has stopped at an anomaly. */
-  async #followPlan(plan: readonly Step[]): Promise<boolean> {
+  async #followPlan(facts: PlanFacts): Promise<boolean> {
+    const { earlier, endsAtMs } = this.#options;
+    const usual = defaultPlan(facts, this.#random);
+    const plan = earlier ? reordered(usual, this.#random) : usual;
     const startedAt = this.#recorder.now();
     for (const [n, step] of plan.entries()) {
       if (this.#load?.hasAnomaly()) {
@@ -110,7 +122,8 @@ export class FaultRun {
       }
       const { fault } = step;
       if (isNeedless(step, this.#reports) || this.#skipped.some((each) => each.fault === fault)) continue;
-      const reason = whySkipped(step, this.#reports, this.#recorder.now() - startedAt);
+      const leftMs = endsAtMs === undefined ? undefined : endsAtMs - performance.now();
+      const reason = whySkipped(step, this.#reports, this.#recorder.now() - startedAt, leftMs);
       if (reason === undefined) {
         this.#load?.burst(BURST_MS);
         await this.#sleep(BURST_MS);
@@ -139,12 +152,13 @@ export class FaultRun {
     await this.#waitUntilSettled(this.#options.startTimeoutMs).catch((error: unknown) => {
       if (!(error instanceof DrillError)) throw error;
       const reason = error.code === "unreachable" ? unreachableMessage(error.message) : error.message;
-      throw new DrillError(error.code, `${reason} No fault was injected.`, { cause: error });
+      const scope = this.#options.earlier ? " in this round" : "";
+      throw new DrillError(error.code, `${reason} No fault was injected${scope}.`, { cause: error });
     });
     await this.data.begin();
     const { rounds, context, plugin } = this.#options;
     if (rounds === undefined) return;
-    this.#plan = defaultPlan(await preparePlan(context, plugin, this.#members.pods()), this.#random);
+    this.#plan = await preparePlan(context, plugin, this.#members.pods());
     // The members were frozen while their volumes were copied.
     await this.#waitUntilSettled();
   }
@@ -181,7 +195,7 @@ export class FaultRun {
     await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
     let atMs = this.#recorder.now();
-    const input = this.#inputOf(termBefore, report, () => {
+    const input = this.#inputOf(name, termBefore, report, () => {
       [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
     });
     let injection: Injection;
@@ -228,10 +242,10 @@ export class FaultRun {
     const replicas = 1 + copiesOf(input.pod, input.pods()).length;
     if (replicas < minReplicas)
       throw new DrillError("impossible", `it needs ${minReplicas} replicas or more, and the workload has ${replicas}`);
-    let injection = await faults[name].inject({ ...input, repetition: this.#countOf(name) });
+    let injection = await faults[name].inject(input);
     if (this.#plan) this.#load?.burst(BURST_MS);
     report(injection.how);
-    const afterFailoverMs = this.#plan ? PLAN_HOLD_AFTER_FAILOVER_MS : HOLD_AFTER_FAILOVER_MS;
+    const afterFailoverMs = this.#plan ? PLAN_HOLD_IN_TIME_LIMITS * timeLimitMs(this.#members) : HOLD_AFTER_FAILOVER_MS;
     try {
       if (endsTerm && !(await this.#awaitFailover(input, injection, termBefore)))
         injection = { ...injection, findings: () => ({ untried: `${NO_FAILOVER} under ${name}` }) };
@@ -249,7 +263,7 @@ export class FaultRun {
     // The embedded cluster refuses a partition that it can't enforce.
     const isInDoubt = isCut && !(await isEmbeddedCluster(input.context));
     const check = () => isInDoubt && this.#checkPartition(since);
-    const limitMs = this.#plan && heal && Math.min(input.timeoutMs, failoverTimeoutMs(this.#reports));
+    const limitMs = heal && input.failoverTimeoutMs;
     try {
       await this.#waitForElection(input, termBefore, check, limitMs);
       return true;
@@ -268,8 +282,8 @@ export class FaultRun {
       );
   }
 
-  #inputOf(termBefore: number, log: FaultInput["log"], markStart: () => void): FaultInput {
-    const { context, plugin, holdMs, timeoutMs, shardCounts } = this.#options;
+  #inputOf(fault: FaultName, termBefore: number, log: FaultInput["log"], markStart: () => void): FaultInput {
+    const { context, plugin, holdMs, timeoutMs, shardCounts, earlier } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
     const pod = leader && this.#members.pod(leader.name);
@@ -295,6 +309,11 @@ export class FaultRun {
       random: () => this.#random.next(),
       pause: (forMs) => this.#sleep(forMs),
       markStart,
+      repetition: this.#countOf(fault) + (earlier?.rounds ?? 0),
+      burst: (forMs) => this.#load?.burst(forMs),
+      settle: () => this.#waitUntilSettled(),
+      hasSuccessorWritten: () => !this.#pendingWriteSince(this.#terms.after(termBefore)?.atMs ?? Infinity),
+      failoverTimeoutMs: this.#plan && Math.min(timeoutMs, failoverTimeoutMs(this.#reports, fault)),
       log,
     };
   }
@@ -304,39 +323,9 @@ export class FaultRun {
     return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
   }
 
-  #reportOf(
-    fault: FaultName,
-    { leader }: FaultInput,
-    injection: Injection,
-    atMs: number,
-    termBefore: number,
-  ): FaultReport {
-    const { failureTimes, writeTimes } = this.#recorder;
+  #reportOf(fault: FaultName, { leader }: FaultInput, injection: Injection, atMs: number, termBefore: number) {
     const term = this.#terms.after(termBefore);
-    const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
-    const until = this.#recorder.now();
-    const firstFailure = failureTimes.find((time) => time >= atMs);
-    const downtimeMs = longestGap(writeTimes, atMs, until);
-    // A write that slipped in before the fault took effect, or whose answer was on its way, shows no recovery.
-    const endsOutage = (time: number, n: number) => time >= atMs && time - (writeTimes[n - 1] ?? 0) >= downtimeMs;
-    const firstWrite =
-      faults[fault].endsTerm && !term
-        ? writeTimes.find(endsOutage)
-        : this.#recorder.firstWriteSentAfter(term?.atMs ?? atMs);
-    return {
-      fault,
-      target: injection.target ?? leader.name,
-      how: injection.how,
-      atMs,
-      detectedMs: since(firstFailure),
-      electedMs: since(term?.atMs),
-      firstWriteMs: since(firstWrite),
-      formerLeader: leader.name,
-      newLeader: term?.holder,
-      downtimeMs,
-      recoveredMs: until - atMs,
-      ...injection.findings?.(),
-    };
+    return faultReportOf(this.#recorder, { fault, formerLeader: leader.name, injection, atMs, term });
   }
 
   /**

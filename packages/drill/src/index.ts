@@ -63,12 +63,14 @@ export type {
   HeavyWork,
   Leader,
   LeaderRule,
+  LogRange,
   Member,
   Names,
   OperationKind,
   Outcome,
   ServiceRoute,
   ShardsPlugin,
+  SnapshotsPlugin,
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
@@ -103,6 +105,7 @@ export type { Comparison } from "./storage/comparison.ts";
 export type { DataChecks } from "./storage/data-watch.ts";
 export { summaryOf } from "./summary.ts";
 export { findLeader } from "./terms.ts";
+export { backoffMs, timeLimitMs } from "./time-limit.ts";
 export type { UndoStep } from "./undo-step.ts";
 export { unreachable, until, waitUntilNone } from "./wait.ts";
 export { deleteClaims, findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

@@ -1,11 +1,13 @@
 /** The load generator: concurrent clients that keep sending operations during faults, and record each outcome. */
 import { setTimeout as delay } from "node:timers/promises";
-import { checkLinearizable, type Operation, operationsByKey, type Random } from "@coracle/sim";
+import { checkLinearizable, type Operation, operationsByKey, Random } from "@coracle/sim";
 import { DrillError } from "./errors.ts";
 import { createNames } from "./names.ts";
+import { percentile } from "./percentile.ts";
 import type { Access, DrillClient, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
 import { isCounter } from "./plugin.ts";
 import type { HistoryRecorder } from "./recorder.ts";
+import { backoffMs } from "./time-limit.ts";
 
 /** Think time between a client's operations. It leaves CPU time to the system, and keeps histories checkable. */
 const THINK_MS = 4;
@@ -24,7 +26,10 @@ const SAMPLE_TIMEOUT_MS = 15_000;
 const AUDIT_KEYS = 50;
 const AUDIT_MS = 1000;
 const READ_BACK_TIMEOUT_MS = 60_000;
-/** Pause after a failure. */
+/** The round trip is measured by this many clients at most. Each may have to try some members first. */
+const MAX_MEASURING_CLIENTS = 16;
+const MEASURING_TRIES = 4;
+/** Pause after a failure of the read-back. */
 const RETRY_MS = 25;
 const MAX_READ_BACK_TRIES = 400;
 /** Each unreadable key takes ten seconds or more, and there are thousands. So a reader stops after this many in a row. */
@@ -79,6 +84,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   };
   const run = async ({ id, member, connect, next, thinkMs }: Role<In, Out>, clientRandom: Random): Promise<void> => {
     const client = connect();
+    let failures = 0;
     try {
       while (client && !isStopping) {
         const { key, input, isWrite } = next(clientRandom);
@@ -91,7 +97,8 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         else if (outcome.kind === "done") recorder.record(call, isWrite, { ...outcome, member });
         // A follower may always turn these clients away, so their failures are no sign of an outage.
         else if (isWrite && outcome.kind === "unknown") recorder.history.push({ ...call, member });
-        await delay(Math.max(thinkMs(clientRandom), outcome.kind === "done" ? 0 : RETRY_MS));
+        failures = outcome.kind === "done" ? 0 : failures + 1;
+        await delay(Math.max(thinkMs(clientRandom), backoffMs(failures, options.access, clientRandom.next())));
       }
     } finally {
       client?.close();
@@ -107,7 +114,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   const running = Promise.allSettled(roles.map((role) => run(role, random.fork())));
   return {
     burst(forMs) {
-      burstEndsAt = recorder.now() + forMs;
+      burstEndsAt = Math.max(burstEndsAt, recorder.now() + forMs);
     },
     audit: () => auditLeader(options),
     hasAnomaly() {
@@ -123,6 +130,31 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
       for (const result of await running) if (result.status === "rejected") throw result.reason;
     },
   };
+}
+
+/**
+ * Resolves with the median time of a new connection and a read, while all clients connect at once as they do after a
+ * failover. Undefined if none gets an answer.
+ */
+export async function measureRoundTrip<State, In, Out>(options: LoadOptions<State, In, Out>) {
+  const { plugin, access, recorder, mix, signal } = options;
+  const random = new Random(0);
+  const { key } = operationPicker(plugin.operations, mix)(random).plan(createNames(options.prefix, random), random);
+  const measure = async (): Promise<number[]> => {
+    const client = plugin.connect(access, "read-back");
+    try {
+      for (let tries = 0; tries < MEASURING_TRIES && !signal?.aborted; tries++) {
+        const calledAt = recorder.now();
+        if ((await client.perform(key, plugin.readBack)).kind === "done") return [recorder.now() - calledAt];
+      }
+      return [];
+    } finally {
+      client.close();
+    }
+  };
+  const length = Math.min(options.clients, MAX_MEASURING_CLIENTS);
+  const times = (await Promise.all(Array.from({ length }, measure))).flat();
+  return times.length > 0 ? percentile(times, 0.5) : undefined;
 }
 
 interface LoadState {
@@ -258,12 +290,14 @@ async function auditLeader<State, In, Out>({ plugin, access, recorder }: LoadOpt
   if (!client) return;
   const endsAt = recorder.now() + AUDIT_MS;
   try {
-    for (const key of sampleOf([...recorder.lastWrites.keys()], AUDIT_KEYS)) {
+    for (const [n, key] of sampleOf([...recorder.lastWrites.keys()], AUDIT_KEYS).entries()) {
       const call = { client: "audit", member, key, input: plugin.readBack, calledAt: recorder.now() };
       if (call.calledAt > endsAt) return;
       const outcome = await client.perform(key, call.input);
-      if (outcome.kind === "done")
-        recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
+      if (outcome.kind !== "done") continue;
+      recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
+      // The first call includes the connection.
+      if (n === 0) access.roundTripMs = ((access.roundTripMs ?? 0) + recorder.now() - call.calledAt) / 2;
     }
   } finally {
     client.close();

@@ -1,7 +1,7 @@
 /** Renders a drill's report as a self-contained HTML page: the evidence, the verdict, the plot and the faults. */
 
 import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
-import { isFailover, skippedOf, withoutFailover } from "./coverage.ts";
+import { failoversOf, skippedOf, withoutFailover } from "./coverage.ts";
 import { anomalyTitle, EVIDENCE_HEAD, evidenceRows } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { escapeMarkup } from "./markup.ts";
@@ -63,11 +63,11 @@ ${badHistory(report)}
 }
 
 function headlineOf(report: DrillReport): string {
-  const { broken, noVerdict, faults, anomalies: [anomaly] = [] } = report;
+  const { broken, noVerdict, anomalies: [anomaly] = [] } = report;
   if (broken.length > 0) return `a promise broke${anomaly ? ` (${anomalyName(anomaly.kind)})` : ""}`;
   if (noVerdict !== undefined) return "no verdict";
   const scope = skippedOf(report).length === 0 ? "" : " under the faults that took effect";
-  return `every promise held${scope}${faults.some(isFailover) ? "" : ", but no failover took place"}`;
+  return `every promise held${scope}${failoversOf(report) > 0 ? "" : ", but no failover took place"}`;
 }
 
 function evidence(report: DrillReport, anomaly: Anomaly): string {

@@ -1,10 +1,12 @@
 /** Gathers what the default plan depends on, and has the members' volumes copied before any fault. */
 
+import { nameOf } from "@coracle/kube";
 import { shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "./context.ts";
 import { isDrillError } from "./errors.ts";
 import { isEmbeddedCluster } from "./faults/fault-objects.ts";
+import type { Members } from "./members.ts";
 import type { PlanFacts } from "./plan.ts";
 import { type DrillPlugin, isCounter } from "./plugin.ts";
 
@@ -25,8 +27,21 @@ export async function preparePlan(
     hasLongBackoff: pods.some(hasLongBackoff),
     isCounter: isCounter(plugin),
     allowsWipe: plugin.allowWipe === true,
+    hasSnapshots: plugin.snapshots !== undefined,
     whyNoCopy: isEmbedded ? await context.keepVolumes?.(pods).then(() => undefined, reasonIfImpossible) : undefined,
   };
+}
+
+/**
+ * Whether the leader is known to keep its writes only in memory, although it may have a volume: it says so, or it has
+ * acknowledged writes since `loadStartedAt`, a time of day, without changing a file.
+ */
+export async function isInMemory(context: DrillContext, plugin: DrillPlugin, members: Members, loadStartedAt: number) {
+  const leader = members.members().find(({ name }) => name === members.leader?.());
+  const pod = members.pods().find((each) => nameOf(each) === leader?.name);
+  if (!leader || !pod) return false;
+  const isPersistent = await plugin.isPersistent?.(members, leader);
+  return !(isPersistent ?? (await context.hasWrittenSince?.(pod, loadStartedAt)) ?? true);
 }
 
 function reasonIfImpossible(error: unknown): string {

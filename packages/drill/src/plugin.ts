@@ -40,6 +40,8 @@ export interface Access {
   leader?(): string | undefined;
   /** Whether the member leads by the plug-in's rule, asked anew. That may be true of a deposed leader. */
   claimsToLead?(member: string): Promise<boolean>;
+  /** How long a new connection and a read take, as measured before and between the faults. See `timeLimitMs`. */
+  roundTripMs?: number | undefined;
   /** Known once the load begins. */
   service?: ServiceRoute | undefined;
   /** Reads a key of a Secret in the system's namespace, as text; undefined if there is none. */
@@ -116,6 +118,20 @@ export interface ShardsPlugin {
   count(access: Access, prefix: string, note: (increment: Increment) => void): () => Promise<void>;
 }
 
+/** The entries that a member's log holds. What is before them, it has only as a snapshot. */
+export interface LogRange {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+}
+
+/** What the fault `snapshot` needs. */
+export interface SnapshotsPlugin {
+  /** Undefined if the member does not tell. */
+  logOf(access: Access, member: Member): Promise<LogRange | undefined>;
+  /** Makes the log grow by a few MiB, without leaving data behind. Resolves with the number of bytes. */
+  addBallast(access: Access, leader: Member): Promise<number>;
+}
+
 export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   /** The port of the pods that clients connect to, and the container that listens on it. */
   readonly port: number;
@@ -157,6 +173,9 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    */
   heavy?(access: Access, leader: Member, prefix: string): HeavyWork | Promise<HeavyWork>;
   readonly shards?: ShardsPlugin;
+  readonly snapshots?: SnapshotsPlugin;
+  /** Whether the member keeps its writes on disk; undefined if unknown. If not, the default plan kills no member. */
+  isPersistent?(access: Access, member: Member): Promise<boolean | undefined>;
 }
 
 export const isCounter = ({ model }: { readonly model: object }): boolean =>

@@ -19,6 +19,7 @@ export interface OperationCounts {
 }
 
 export const SLICE_MS = 100;
+const MAX_KINDS_OF_ERROR = 100;
 
 /** Records operations. Times are milliseconds since `startedAt` on one monotonic clock. */
 export class HistoryRecorder<In, Out> {
@@ -35,6 +36,8 @@ export class HistoryRecorder<In, Out> {
   /** When each write of `writeTimes` was sent. */
   readonly #writeCallTimes: number[] = [];
   readonly #slices: { reads: number; writes: number; failures: number }[] = [];
+  /** By the reason without its numbers, which differ between members and calls. */
+  readonly #errors = new Map<string, { readonly reason: string; count: number }>();
   readonly #startedAt: number;
   readonly #clock: () => number;
 
@@ -71,6 +74,7 @@ export class HistoryRecorder<In, Out> {
     if (outcome.kind === "refused" && isWrite)
       this.refusedWrites.push({ ...call, returnedAt: Infinity, output: undefined });
     this.counts[outcome.kind]++;
+    this.#countError(outcome.reason);
     this.failureTimes.push(atMs);
     this.#slice(atMs).failures++;
     if (outcome.kind === "unknown" && isWrite) this.history.push({ ...sent, returnedAt: Infinity, output: undefined });
@@ -85,6 +89,18 @@ export class HistoryRecorder<In, Out> {
   slices(from = 0): TimeSlice[] {
     this.#slice(this.now());
     return this.#slices.slice(from).map((slice, index) => ({ atMs: (from + index) * SLICE_MS, ...slice }));
+  }
+
+  /** The reason for which most calls have failed; undefined if none has. */
+  commonestError(): { readonly reason: string; readonly count: number } | undefined {
+    return [...this.#errors.values()].sort((a, b) => b.count - a.count)[0];
+  }
+
+  #countError(reason: string): void {
+    const kind = String(reason).replaceAll(/\d+/g, "");
+    const known = this.#errors.get(kind);
+    if (known) known.count++;
+    else if (this.#errors.size < MAX_KINDS_OF_ERROR) this.#errors.set(kind, { reason, count: 1 });
   }
 
   #count(atMs: number, kind: "reads" | "writes"): void {

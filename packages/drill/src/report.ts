@@ -3,7 +3,7 @@
  * Times are milliseconds; `atMs` counts from the start of the drill.
  */
 import { type Anomaly, anomalyName, type Finding, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
-import { isFailover, skippedOf, untriedOf } from "./coverage.ts";
+import { type EarlierRounds, failoversOf, skippedOf, tallyOf, untriedOf } from "./coverage.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { OperationCounts, TimeSlice } from "./recorder.ts";
@@ -41,6 +41,8 @@ export interface DrillReport {
   readonly mix: Readonly<Record<string, number>>;
   readonly faults: readonly FaultReport[];
   readonly skipped: readonly SkippedFault[];
+  /** In a drill with a duration, the report is of the last round, and this sums up the others. */
+  readonly earlier?: EarlierRounds | undefined;
   readonly downtime: readonly DowntimeReport[];
   readonly operations: Readonly<OperationCounts>;
   /** What went wrong, by name and with its evidence; the most telling first. Older reports lack it. */
@@ -91,7 +93,7 @@ export function concludeReport(facts: DrillFacts): DrillReport {
   };
 }
 
-const unreadSentences = (unread: readonly string[]): string[] =>
+export const unreadSentences = (unread: readonly string[]): string[] =>
   unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : [];
 
 /** Checks what must hold in every drill. */
@@ -121,6 +123,12 @@ export const NOTHING_SHOWN = "No fault could take effect here, so nothing was sh
 export const unreachableMessage = (timeoutMessage: string): string =>
   `${timeoutMessage} Kubernetes calls it ready: check the port, and the connection from this machine.`;
 
+/** The reason for a `noVerdict` if the clients were not served although nothing was done to the system. */
+export function beforeFaultMessage(problem: string, error?: { reason: string; count: number }): string {
+  const commonest = error ? ` The commonest error, ${error.count} times: ${error.reason}` : "";
+  return `No fault was injected. ${problem}${commonest}`;
+}
+
 /** Ends the reason for leaving out a fault that may well take effect. */
 export const RUN_ANYWAY = "To run it anyway: --fault";
 
@@ -129,12 +137,13 @@ export const skippedText = (fault: string, reason: string): string =>
 
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {
-  const { broken, noVerdict, operations, comparison } = report;
+  const { broken, noVerdict, comparison } = report;
   if (broken.length > 0) return `BROKEN: ${broken.join(" ")}`;
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
   const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
-  const limit = report.faults.some(isFailover) ? "" : " But no failover took place, so none is shown to be safe.";
-  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked.${compared}${limit}`;
+  const limit = failoversOf(report) > 0 ? "" : " But no failover took place, so none is shown to be safe.";
+  const { writes, rounds } = tallyOf(report);
+  const checked = `${writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}`;
   const untried = skippedOf(report).join(", ");
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`

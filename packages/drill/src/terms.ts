@@ -92,7 +92,7 @@ export async function followTerms(
 ): Promise<TermTracker> {
   const log = new TermLog(now);
   const { leader } = plugin;
-  if (typeof leader === "function") await followTermNumbers(log, () => leader(members));
+  if (typeof leader === "function") await followTermNumbers(log, () => leader(members), members);
   else if (typeof leader === "string") await followLease(log, context, leader, members);
   else if ("lease" in leader) await followLease(log, context, leader.lease, members);
   else await followClaims(log, members, leaderQueryOf(leader, context, plugin.container, members));
@@ -124,15 +124,24 @@ export async function findLeader(
 }
 
 const POLL_MS = 25;
+const MAX_EXTRA_PAUSE_MS = 200;
 
 /** A former leader may not know yet that it was replaced, so only a newer term counts. */
-async function followTermNumbers(log: TermLog, query: () => Promise<Leader | undefined>): Promise<void> {
+async function followTermNumbers(
+  log: TermLog,
+  query: () => Promise<Leader | undefined>,
+  access: Access,
+): Promise<void> {
   const check = async (): Promise<void> => {
     const found = await query().catch(() => undefined);
     if (found && found.term > log.newest()) log.begin(found.name, found.term);
   };
   await check();
-  void log.repeat(POLL_MS, check);
+  void log.repeat(POLL_MS, async () => {
+    await check();
+    // Members that are short of CPU time must not spend it on these questions.
+    await delay(Math.min(MAX_EXTRA_PAUSE_MS, access.roundTripMs ?? 0), undefined, { ref: false });
+  });
 }
 
 async function followLease(log: TermLog, context: DrillContext, name: string, access: Access): Promise<void> {

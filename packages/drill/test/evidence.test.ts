@@ -75,7 +75,7 @@ describe("a pass", () => {
   it("says what was shown, and what was not tested", () => {
     const report = reportWith({});
     expect(summaryOf(report)).toMatch(
-      /^Shown .* under partition, with 1 failover\nNot tested +crashes, process pauses, loss/m,
+      /^Shown .* under partition, with 1 failover\nTested +network partitions\nNot tested +crashes, process pauses, loss/m,
     );
     expect(report.untried).toContain("clock jumps");
     expect(junitOf(report)).toMatch(/name="verdict" time="2.000"\/>.*name="clock jumps" time="0.000"><skipped/s);

@@ -162,6 +162,8 @@ export interface LogStatus {
   readonly primary: string | undefined;
   readonly epoch: number;
   readonly mode: ReplicationMode;
+  /** The first entry that the log still holds. A replica that lacks earlier ones needs a snapshot. Since 0.3.0. */
+  readonly firstIndex?: number;
   readonly last: Position;
   readonly commitIndex: number;
   readonly applied: Position;

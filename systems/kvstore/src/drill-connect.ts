@@ -1,13 +1,12 @@
 /** Finds and connects to the primary for fault-injection runs (`coracle drill`). */
-import type { Access, Member } from "@coracle/drill";
+import { type Access, type Member, timeLimitMs } from "@coracle/drill";
 import type { LogStatus } from "@coracle/lease-log";
 import { Client, formatReply, type Target } from "./client/client.ts";
 import { credentialsFrom } from "./client/secrets.ts";
 import { KvStoreError } from "./errors.ts";
 
-const TIMEOUT_MS = 1000;
-
-export async function targetOf(access: Access, { host, port }: Member, timeoutMs = TIMEOUT_MS): Promise<Target> {
+export async function targetOf(access: Access, { host, port }: Member, atLeastMs?: number): Promise<Target> {
+  const timeoutMs = timeLimitMs(access, atLeastMs);
   return { host, port, timeoutMs, ...(await credentialsFrom((name, key) => access.secret(name, key))) };
 }
 

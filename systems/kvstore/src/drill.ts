@@ -22,6 +22,8 @@ import type { ReshardProgress } from "./shards/types.ts";
 
 const PORT = 5555;
 const HEAVY_MS = 120_000;
+const BALLAST_BYTES = 8 << 20;
+const BALLAST_MS = 10_000;
 /** A hash tag of slot 0. Shards give away their highest slots, so this one stays with shard 0. */
 const SLOT_0_TAG = "{06S}";
 
@@ -31,6 +33,18 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   leader: "kvstore-leader",
   ...registers,
   shards,
+  snapshots: {
+    async logOf(access, member) {
+      const { firstIndex, last } = await statusOf(access, member);
+      return firstIndex === undefined ? undefined : { firstIndex, lastIndex: last.index };
+    },
+    // The key does not exist, so only the log gets the value.
+    async addBallast(access, leader) {
+      const words = ["SET", `drill:ballast${SLOT_0_TAG}`, "b".repeat(BALLAST_BYTES), "XX"];
+      await callOnce(await targetOf(access, leader, BALLAST_MS), ...words);
+      return BALLAST_BYTES;
+    },
+  },
   connect: (access) => registersAt(new RoutingClient(access)),
   connectTo: (access, member) => registersAt(new MemberClient(access, member)),
   processId: async (access, member) => (await statusOf(access, member)).pid,

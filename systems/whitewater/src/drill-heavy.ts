@@ -1,6 +1,7 @@
 /** The load of `coracle drill whitewater --fault heavy`: very large requests, all within the default limits. */
 import type { HeavyWork } from "@coracle/drill";
 import type { HttpRequest } from "./cli/client.ts";
+import { systemCode } from "./errors.ts";
 
 const SMALL_KEYS = 20_000;
 const LARGE_KEYS = 32;
@@ -8,6 +9,20 @@ const LARGE_KEYS = 32;
 const VALUE_BYTES = (1536 << 10) - 1024;
 /** How many writes are under way at once. */
 const WRITERS = 32;
+
+const BALLAST_BYTES = 1 << 20;
+const BALLAST_PUTS = 8;
+
+/** A put whose condition fails goes through the log, and changes nothing. A stored value would stay in the history. */
+export async function addBallast(call: (request: HttpRequest) => Promise<unknown>): Promise<number> {
+  const body = Buffer.alloc(BALLAST_BYTES, "b");
+  const put = () =>
+    call({ method: "PUT", path: "/v1/kv/drill%3Aballast?if-revision=1", body }).catch((error: unknown) => {
+      if (systemCode(error) !== "conflict") throw error;
+    });
+  await Promise.all(Array.from({ length: BALLAST_PUTS }, put));
+  return BALLAST_PUTS * BALLAST_BYTES;
+}
 
 export function heavyWork(prefix: string, call: (request: HttpRequest) => Promise<unknown>): HeavyWork {
   const pathOf = (name: string): string => `/v1/kv/${encodeURIComponent(prefix + name)}`;

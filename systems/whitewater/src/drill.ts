@@ -13,18 +13,20 @@ import {
   type RegisterInput,
   type RegisterOutput,
   registers,
+  timeLimitMs,
   unreachable,
 } from "@coracle/drill";
 import { isKubeError } from "@coracle/kube";
 import type { RaftStatus } from "@coracle/raft";
 import { requestJson, sendRequest, type Target } from "./cli/client.ts";
 import { Session } from "./cli/session.ts";
-import { heavyWork } from "./drill-heavy.ts";
+import { addBallast, heavyWork } from "./drill-heavy.ts";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
 
 const PORT = 8090;
 const TIMEOUT_MS = 1500;
 const HEAVY_TIMEOUT_MS = 120_000;
+const BALLAST_TIMEOUT_MS = 10_000;
 /** Timeout for requests about the members, which are made all the time. */
 const STATUS_TIMEOUT_MS = 500;
 /** The members' Secret. If it has `user` and `password`, the drill signs in with them. `ca.crt` is the CA for TLS. */
@@ -58,6 +60,11 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   connectTo: memberClient,
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
+  snapshots: {
+    logOf: async (access, member) => (await statusOf(access, member)).raft,
+    addBallast: (access, leader) =>
+      addBallast(async (request) => sendRequest(await targetOf(access, leader, BALLAST_TIMEOUT_MS), request)),
+  },
   heavy: (access, leader, prefix) =>
     heavyWork(prefix, async (request) => sendRequest(await targetOf(access, leader, HEAVY_TIMEOUT_MS), request)),
 };
@@ -96,12 +103,12 @@ async function readCredentials(access: Access): Promise<Credentials> {
   return { ca, session: new Session(user.trim(), async () => password.replace(/\r?\n$/, "")) };
 }
 
-async function targetOf(access: Access, { host, port, servesTls }: Member, timeoutMs: number): Promise<Target> {
+async function targetOf(access: Access, { host, port, servesTls }: Member, atLeastMs: number): Promise<Target> {
   const { ca, session } = await credentialsOf(access);
   // A Secret may have a CA for other purposes, such as the port for etcd's clients.
   const isSecured = servesTls ?? ca !== undefined;
   const endpoint = `${isSecured ? "https" : "http"}://${joinHostPort(host, port)}`;
-  return { endpoints: [endpoint], timeoutMs, session, ...(isSecured && { ca }) };
+  return { endpoints: [endpoint], timeoutMs: timeLimitMs(access, atLeastMs), session, ...(isSecured && { ca }) };
 }
 
 const statusOf = async (access: Access, member: Member): Promise<Status> =>

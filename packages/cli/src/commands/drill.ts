@@ -1,6 +1,7 @@
 /** `coracle drill`: injects faults into a running system under load, and checks that it keeps its guarantees. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { parseHumanDurationMs } from "@coracle/base/duration";
 import {
   type DataChecks,
   type DrillPlugin,
@@ -92,7 +93,10 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     drillContext = {
       ...(await openDrillContext(deployment, call, ports)),
       recordUndo: await undoRecorder(call),
-      ...(system.folder !== undefined && { keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods) }),
+      ...(system.folder !== undefined && {
+        keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods),
+        hasWrittenSince: (pod, sinceMs) => copy.hasChangedSince(drillContext as OpenDrillContext, pod, sinceMs),
+      }),
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
     };
     await rememberFolder(home, system);
@@ -128,8 +132,10 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     await calls.check(!abort.signal.aborted);
     if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
     // This timeout came before the first fault. Later ones end up in the report instead.
-    if (isDrillError(error, "not-settled") && system.folder !== undefined && !isScenarioPlugin(plugin))
-      throw new CliError(`${error.message}\n${startupAdvice(system)}`);
+    if (isDrillError(error, "not-settled") && !isScenarioPlugin(plugin)) {
+      const advice = system.folder === undefined ? "" : `\n${startupAdvice(system)}`;
+      throw new CliError(`No verdict. ${error.message}${advice}`, { exitCode: NO_VERDICT });
+    }
     throw error;
   } finally {
     drillContext?.close();
@@ -212,6 +218,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
 }
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
+  if (options.duration !== undefined) throw usageError("--duration is for the drills of stores. Here, use --repeat.");
   const { repeat, ...common } = commonSettings(options);
   const named = options.fault === undefined ? usualScenarios(plugin, options) : listOf(options.fault);
   const unknown = named.find((each) => !Object.hasOwn(plugin.scenarios, each));
@@ -290,11 +297,18 @@ function drillSettings(options: OptionValues) {
   return {
     ...common,
     rounds: isDefault ? repeat : undefined,
+    durationMs: options.duration === undefined ? undefined : durationOf(String(options.duration)),
     faults: Array.from({ length: repeat }, () => names).flat(),
     clients: numberOption("--clients", options.clients, { min: 1, max: 1000, otherwise: 16 }),
     shardCounts: options.shards === undefined ? undefined : listOf(options.shards).map(shardCount),
     mix: mixOf(listOf(options.ops ?? "")),
   };
+}
+
+function durationOf(text: string): number {
+  const durationMs = parseHumanDurationMs(text);
+  if (durationMs) return durationMs;
+  throw usageError(`--duration takes a time with its unit, such as 10m or 8h, not ${text}.`);
 }
 
 const shardCount = (text: string): number => numberOption("--shards", text, { min: 1, max: 1000, otherwise: 1 });

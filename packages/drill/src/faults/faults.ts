@@ -1,4 +1,5 @@
 /** The table of all faults that `coracle drill` can inject, by name. */
+import { failoverFaults } from "./failovers.ts";
 import { heavy } from "./heavy.ts";
 import { injectedFaults } from "./injected.ts";
 import { objectFaults } from "./objects.ts";
@@ -6,6 +7,7 @@ import { partitionFaults } from "./partition.ts";
 import { kill, killPod, pause } from "./process.ts";
 import { reshard } from "./reshard.ts";
 import { sequenceFaults } from "./sequences.ts";
+import { snapshot } from "./snapshot.ts";
 import { storageFaults } from "./storage.ts";
 import type { Fault } from "./types.ts";
 
@@ -20,6 +22,8 @@ export const faults = {
   ...injectedFaults,
   ...storageFaults,
   ...sequenceFaults,
+  ...failoverFaults,
+  snapshot,
 } satisfies Readonly<Record<string, Fault>>;
 
 export type FaultName = keyof typeof faults;

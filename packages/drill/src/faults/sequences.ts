@@ -1,14 +1,10 @@
 /** Faults of the embedded cluster that hit several members, or one member in two ways. */
-import { setTimeout as delay } from "node:timers/promises";
-import { copiesOf } from "@coracle/backup";
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { DrillError, isDrillError } from "../errors.ts";
 import { isCounter } from "../plugin.ts";
-import { injectFault } from "./fault-objects.ts";
 import { partitionFaults } from "./partition.ts";
 import { pause } from "./process.ts";
-import { hasRestarted } from "./signals.ts";
+import { chooseFollower, followersOf, inject, otherwise, rebootPods, sleep } from "./steps.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 /** A lease of one second lasts for a hundred. A clock that stood still would hang programs that wait for its next tick. */
@@ -21,20 +17,11 @@ const SLOW_CLOCK_RATE = 0.01;
 const SHORT_STALLS_MS = [100, 200, 400, 600];
 const BETWEEN_STALLS_MS = 500;
 
-const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string, pods: readonly Pod[], settings = {}) =>
-  injectFault(
-    context,
-    kind,
-    { kind, namespace: context.namespace, pods: pods.map(nameOf), ...settings },
-    holdMs + timeoutMs,
-  );
-
 async function stallBriefly(input: FaultInput, pods: readonly Pod[]): Promise<void> {
-  const wait = input.pause ?? delay;
   for (const stallMs of SHORT_STALLS_MS) {
     const heal = await inject(input, "pause", pods);
-    await wait(stallMs).finally(heal);
-    await wait(BETWEEN_STALLS_MS);
+    await sleep(input, stallMs).finally(heal);
+    await sleep(input, BETWEEN_STALLS_MS);
   }
 }
 
@@ -43,7 +30,7 @@ const pauseFollowers: Fault = {
   minReplicas: 2,
   summary: "all followers frozen, so that the leader's writes stall and are retried (embedded cluster only)",
   async inject(input) {
-    const followers = copiesOf(input.pod, input.pods());
+    const followers = followersOf(input);
     const target = followers.map(nameOf).join(",");
     if (isCounter(input.plugin)) await stallBriefly(input, followers);
     const heal = await inject(input, "pause", followers);
@@ -56,16 +43,13 @@ const laggingFollower: Fault = {
   minReplicas: 3,
   summary: "a follower misses writes, and comes back just when the leader is frozen (embedded cluster only)",
   async inject(input) {
-    // Many elections prefer the first or the last name, so repetitions take turns.
-    const follower = copiesOf(input.pod, input.pods()).at((input.repetition ?? 0) % 2 === 0 ? 0 : -1);
-    if (!follower) throw new DrillError("impossible", "there is no follower");
+    const follower = chooseFollower(input);
     // Without the reset, its connections would deliver all that it has missed.
-    const bringBack = await inject(input, "partition", [follower], { reset: true }).catch((error: unknown) => {
-      if (!isDrillError(error, "impossible")) throw error;
-      return inject(input, "pause", [follower]);
-    });
+    const bringBack = await inject(input, "partition", [follower], { reset: true }).catch(
+      otherwise(() => inject(input, "pause", [follower])),
+    );
     try {
-      await (input.pause ?? delay)(input.holdMs);
+      await sleep(input, input.holdMs);
       input.markStart?.();
       const paused = await pause.inject(input);
       return { ...paused, how: `${nameOf(follower)} away for ${input.holdMs / 1000} s, then ${paused.how}` };
@@ -96,14 +80,10 @@ const clockPartition: Fault = {
 const reboot: Fault = {
   endsTerm: true,
   summary: "all members killed at once, and started together from their volumes (embedded cluster only)",
-  async inject({ context, plugin: { container }, pods, waitFor }) {
-    const before = pods();
-    const spec = { kind: "kill", namespace: context.namespace, pods: before.map(nameOf), reboot: true };
-    const deleteFault = await injectFault(context, "reboot", spec, undefined);
-    await deleteFault();
-    const now = (pod: Pod) => pods().find((each) => nameOf(each) === nameOf(pod));
-    await waitFor("the pods to start again", () => before.every((pod) => hasRestarted({ pod, container }, now(pod))));
-    return { how: `${spec.pods.join(", ")} killed at once` };
+  async inject(input) {
+    const pods = input.pods();
+    await rebootPods(input, pods);
+    return { how: `${pods.map(nameOf).join(", ")} killed at once` };
   },
 };
 

@@ -39,6 +39,14 @@ export interface FaultInput {
   pause?(forMs: number): Promise<void>;
   /** For a fault that needs preparations: the times in its report count from the last call. */
   markStart?(): void;
+  /** Lets a light load run at full speed for that long. */
+  burst?(forMs: number): void;
+  /** Waits until all members are ready and have caught up, and one of them leads. */
+  settle?(): Promise<void>;
+  /** Whether a write was acknowledged in a term that began since the fault did. */
+  hasSuccessorWritten?(): boolean;
+  /** How long the default plan keeps a leader away if nobody takes over. */
+  readonly failoverTimeoutMs?: number | undefined;
   /** Tells the user what happens now. */
   log(line: string): void;
 }
@@ -63,6 +71,8 @@ export interface Injection {
 export interface Fault {
   /** Whether the fault forces a failover, which ends the leader's term. */
   readonly endsTerm: boolean;
+  /** Set if it may take half a minute, such as until a Lease has run out. */
+  readonly isSlow?: true;
   /** With fewer members that have the leader's data, the fault is skipped. */
   readonly minReplicas?: number;
   readonly summary: string;

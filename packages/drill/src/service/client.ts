@@ -24,6 +24,8 @@ export interface ServiceClient {
   isLeader?(target: ServiceTarget): Promise<boolean>;
   /** Whether this member has caught up, so that the next fault may come. */
   isInSync?(target: ServiceTarget): Promise<boolean>;
+  /** Whether this member keeps its writes on disk. If not, the default drill kills no member. */
+  isPersistent?(target: ServiceTarget): Promise<boolean>;
 }
 
 /** A client that stays with one member. It is closed after a call has failed. */

@@ -1,5 +1,6 @@
 /** Where each client of a user's service connects, how long it waits, and which of its reads count. */
 import type { Access, Member } from "../plugin.ts";
+import { timeLimitMs } from "../time-limit.ts";
 import type { Connection } from "./client.ts";
 import { consistentReadsOf, type ReadFacts, readsNote } from "./consistency.ts";
 import { type Routing, routedClient } from "./routed-client.ts";
@@ -33,7 +34,7 @@ export class ServiceClients {
 
   connect(access: Access, purpose?: "read-back"): ReturnType<typeof routedClient> {
     const number = this.#count++;
-    const timeoutMs = purpose || number % 2 === 1 ? LONG_TIMEOUT_MS : this.#shortTimeoutMs;
+    const timeoutMs = timeLimitMs(access, purpose || number % 2 === 1 ? LONG_TIMEOUT_MS : this.#shortTimeoutMs);
     const leader = () => named(access, access.leader?.());
     if (purpose) {
       const isCurrent = async (session: Session) => this.#areAllCurrent(access) || session.isLeader(timeoutMs);
@@ -58,7 +59,10 @@ export class ServiceClients {
   }
 
   connectTo(access: Access, member: string) {
-    return this.#client(access, { timeoutMs: this.#shortTimeoutMs, choose: () => named(access, member) });
+    return this.#client(access, {
+      timeoutMs: timeLimitMs(access, this.#shortTimeoutMs),
+      choose: () => named(access, member),
+    });
   }
 
   note(access: Access): string | undefined {

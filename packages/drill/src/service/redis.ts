@@ -19,6 +19,9 @@ class RedisConnection implements Connection {
   write = (target: ServiceTarget, key: string, value: string) => this.#call(target, "SET", key, value);
   isLeader = async (target: ServiceTarget) => /^role:master/m.test(await this.#info(target));
   isInSync = async (target: ServiceTarget) => !/^master_link_status:down/m.test(await this.#info(target));
+  /** Without the AOF, a crash loses all that is newer than the last RDB file, if there is one. */
+  isPersistent = async (target: ServiceTarget) =>
+    !/^aof_enabled:0/m.test(String(await this.#call(target, "INFO", "persistence")));
   close = () => void this.#socket?.destroy();
 
   async #info(target: ServiceTarget): Promise<string> {

@@ -3,6 +3,7 @@
 import { DrillError } from "../errors.ts";
 import type { Access, DrillPlugin, LeaderRule, Member } from "../plugin.ts";
 import type { RegisterOutput } from "../register.ts";
+import { timeLimitMs } from "../time-limit.ts";
 import type { Connection, Protocol, ProtocolSettings, ServiceClient } from "./client.ts";
 import { ServiceClients } from "./clients.ts";
 import type { ConsistentReads } from "./consistency.ts";
@@ -36,7 +37,7 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     canAskRole: capabilities.isLeader !== undefined,
   });
   const askIsLeader = (access: Access, member: Member) =>
-    clients.withSession(access, member, (session) => session.isLeader(PROBE_TIMEOUT_MS));
+    clients.withSession(access, member, (session) => session.isLeader(timeLimitMs(access, PROBE_TIMEOUT_MS)));
   const leader = options.leader ?? (capabilities.isLeader && { ask: askIsLeader });
   if (!leader)
     throw new DrillError(
@@ -54,18 +55,20 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     allowWipe: options.allowWipe,
     connect: (access, purpose) => clients.connect(access, purpose),
     connectTo: (access, member) => clients.connectTo(access, member),
+    isPersistent: (access, member) => clients.withSession(access, member, (session) => session.isPersistent()),
     note: (access) => clients.note(access),
     unsettled: async (access, members) =>
       access.members().length < members ? `${members} members to have an address` : clients.whyNotReady(access),
   };
 }
 
-function functionsOf({ read, write, add, isLeader, isInSync }: ServiceClient): Connection {
+function functionsOf({ read, write, add, isLeader, isInSync, isPersistent }: ServiceClient): Connection {
   return {
     read,
     ...(write && { write }),
     ...(add && { add }),
     ...(isLeader && { isLeader }),
     ...(isInSync && { isInSync }),
+    ...(isPersistent && { isPersistent }),
   };
 }

@@ -4,23 +4,26 @@ import { joinHostPort } from "@coracle/base/address";
 import { DrillError, isDrillError } from "../errors.ts";
 import type { Access, Member } from "../plugin.ts";
 import type { RegisterOutput } from "../register.ts";
+import { timeLimitMs } from "../time-limit.ts";
 import { reasonOf, unreachable } from "../wait.ts";
 import type { Connection, ServiceTarget } from "./client.ts";
 import type { ServiceInput } from "./models.ts";
 
-/** Timeout of leader and health checks. A forwarded port may take seconds to open. */
+/** The shortest timeout of leader and health checks. A forwarded port may take seconds to open. */
 export const PROBE_TIMEOUT_MS = 5000;
 
 /** A connection to one member, with a time limit for each call. */
 export class Session {
   readonly #connection: Connection;
   readonly #target: Omit<ServiceTarget, "signal">;
+  readonly #probeTimeoutMs: number;
   /** How long the last read of `whyNotReady` took; undefined if it made none. */
   readMs: number | undefined;
 
   constructor(connection: Connection, access: Access, member: Member) {
     const url = `http://${joinHostPort(member.host, member.port)}`;
     this.#connection = connection;
+    this.#probeTimeoutMs = timeLimitMs(access, PROBE_TIMEOUT_MS);
     this.#target = { ...member, url, secret: (name, key) => access.secret(name, key) };
   }
 
@@ -41,6 +44,12 @@ export class Session {
     return this.#withTimeout(timeoutMs, async (target) =>
       this.#connection.isLeader ? this.#connection.isLeader(target) : true,
     );
+  }
+
+  /** Undefined if the client can't tell, or the member does not. */
+  isPersistent(): Promise<boolean | undefined> {
+    const ask = async (target: ServiceTarget) => this.#connection.isPersistent?.(target);
+    return this.#withTimeout(this.#probeTimeoutMs, ask).catch(() => undefined);
   }
 
   perform(key: string, input: ServiceInput, timeoutMs: number): Promise<RegisterOutput> {
@@ -64,7 +73,9 @@ export class Session {
   async whyNotReady(isLeader: boolean): Promise<string | undefined> {
     const { name } = this.#target;
     try {
-      const isInSync = await this.#withTimeout(PROBE_TIMEOUT_MS, async (target) => this.#connection.isInSync?.(target));
+      const isInSync = await this.#withTimeout(this.#probeTimeoutMs, async (target) =>
+        this.#connection.isInSync?.(target),
+      );
       if (isInSync === false) return `${name} to catch up`;
       if (isLeader) await this.#probe();
       return undefined;
@@ -82,14 +93,14 @@ export class Session {
     const key = `drill:probe:${randomUUID()}`;
     const read = async (): Promise<RegisterOutput> => {
       const begun = performance.now();
-      const value = await this.perform(key, { op: "get" }, PROBE_TIMEOUT_MS);
+      const value = await this.perform(key, { op: "get" }, this.#probeTimeoutMs);
       this.readMs = Math.ceil(performance.now() - begun);
       return value;
     };
     const before = await read();
     if (!this.#connection.write) return;
     if (before !== null) throw new DrillError("bad-plan", `a new key was read as ${excerpt(before)}, not as null`);
-    await this.perform(key, { op: "set", value: "probe" }, PROBE_TIMEOUT_MS);
+    await this.perform(key, { op: "set", value: "probe" }, this.#probeTimeoutMs);
     const after = await read();
     if (after !== "probe") throw new DrillError("bad-plan", `"probe" was written, and read as ${excerpt(after)}`);
   }

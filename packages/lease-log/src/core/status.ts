@@ -20,6 +20,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     id: config.id,
     ...roleOf(node),
     mode: config.mode,
+    firstIndex: node.log.base.index + 1,
     last: node.log.lastPosition,
     commitIndex: node.commit,
     applied: { epoch: node.log.epochAt(node.applied) ?? 0, index: node.applied },

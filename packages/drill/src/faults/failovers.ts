@@ -1,0 +1,141 @@
+/** Failovers under hard conditions, on the embedded cluster. A correct service loses nothing in any of them. */
+import { nameOf } from "@coracle/kube";
+import { requireEmbeddedCluster, strike } from "./fault-objects.ts";
+import { chooseFollower, followersOf, healOnError, inject, otherwise, rebootPods, sleep } from "./steps.ts";
+import type { Fault, FaultInput } from "./types.ts";
+
+/** How long a deposed leader stays cut off after it has woken up. */
+const AWAKE_MS = 1000;
+/** Long enough for writes that the follower misses, and too short for the service to notice that it does. */
+const SHORT_CUT_MS = 400;
+/** How long only the follower that is behind may take a Lease. */
+const HEAD_START_MS = 5000;
+/** Draws an election out, without making it miss the usual timeouts. */
+const SLOW_SYNC_MS = 100;
+/** Covers the moments between the arming of a power loss and its end. */
+const STRIKE_MS = 2000;
+
+/** Resolves with whether a new term has begun within that time. */
+async function awaitTerm(input: FaultInput, limitMs: number): Promise<boolean> {
+  const endsAt = performance.now() + Math.min(limitMs, input.timeoutMs / 2);
+  const hasBegun = () => input.newLeaders().length > 0;
+  await input.wait(() => (hasBegun() || performance.now() > endsAt ? undefined : "an election"));
+  return hasBegun();
+}
+
+/** A leader that is only cut off steps down in time, and one that is only frozen hears of its successor as it wakes up. */
+const pausePartition: Fault = {
+  endsTerm: true,
+  minReplicas: 2,
+  summary: "the leader frozen until another leads, and woken up while it is cut off (embedded cluster only)",
+  async inject(input) {
+    const reconnect = await inject(input, "partition", [input.pod]);
+    const thaw = await healOnError(reconnect, () => inject(input, "pause", [input.pod]));
+    const wakeUp = async (): Promise<void> => {
+      input.burst?.(AWAKE_MS);
+      await thaw();
+      await sleep(input, AWAKE_MS);
+    };
+    return {
+      how: `${input.leader.name} cut off and frozen, later woken up while still cut off`,
+      heal: () => wakeUp().finally(reconnect),
+    };
+  },
+};
+
+/** The first cut is short, so that the follower still counts as a copy. The second lets the service adapt to it. */
+const cutLink: Fault = {
+  endsTerm: true,
+  minReplicas: 3,
+  summary: "the link between the leader and one follower cut, and then the leader frozen (embedded cluster only)",
+  async inject(input) {
+    const behind = chooseFollower(input);
+    const others = followersOf(input).filter((pod) => nameOf(pod) !== nameOf(behind));
+    const cutMs = (input.repetition ?? 0) % 2 === 0 ? SHORT_CUT_MS : input.holdMs;
+    // The link stays cut to the end, or it would deliver what the follower has missed.
+    const reconnect = await inject(input, "partition", [input.pod], { from: [nameOf(behind)] });
+    return healOnError(reconnect, async () => {
+      input.burst?.(cutMs + SHORT_CUT_MS);
+      await sleep(input, cutMs);
+      input.markStart?.();
+      const thaw = await inject(input, "pause", [input.pod]);
+      await healOnError(thaw, async () => {
+        const refusal = { code: 503, verbs: ["update", "patch"], resources: ["leases"] };
+        const admit = await inject(input, "api-error", others, refusal).catch(otherwise());
+        await awaitTerm(input, HEAD_START_MS).finally(admit);
+      });
+      return {
+        how: `the link between ${input.leader.name} and ${nameOf(behind)} cut, and SIGSTOP in ${input.leader.name} ${cutMs / 1000} s later`,
+        heal: () => thaw().finally(reconnect),
+      };
+    });
+  },
+};
+
+/** Winner and voters must remember their term and vote, and the former leader competes with them. */
+const electionCrash: Fault = {
+  // It waits for the election itself, and any member may win the next one.
+  endsTerm: false,
+  minReplicas: 2,
+  summary: "the leader cut off, and all others killed as one of them wins the election (embedded cluster only)",
+  async inject(input) {
+    await requireEmbeddedCluster(input.context);
+    const followers = followersOf(input);
+    const speedUp = await inject(input, "fsync-delay", followers, { delayMs: SLOW_SYNC_MS }).catch(otherwise());
+    const crash = async (): Promise<boolean | undefined> => {
+      if (!(await awaitTerm(input, input.failoverTimeoutMs ?? input.timeoutMs))) return undefined;
+      const isInTime = !input.hasSuccessorWritten?.();
+      await rebootPods(input, followersOf(input));
+      return isInTime;
+    };
+    const cutAndCrash = async (): Promise<boolean | undefined> => {
+      input.markStart?.();
+      const freeze = () => inject(input, "pause", [input.pod]);
+      const bringBack = await inject(input, "partition", [input.pod], { reset: true }).catch(otherwise(freeze));
+      return crash().finally(bringBack);
+    };
+    const isInTime = await cutAndCrash().finally(speedUp);
+    const killed = `${followers.map(nameOf).join(", ")} killed when ${input.newLeaders()[0]} had won`;
+    return {
+      how: `${input.leader.name} cut off, and ${isInTime === undefined ? "nobody elected" : killed}`,
+      findings: () => (isInTime ? {} : { untried: "a crash before a new leader's first write" }),
+    };
+  },
+};
+
+/**
+ * What a correct service survives: each acknowledged write is synced to two disks or more, whether by a majority or by
+ * an in-sync set, so all may lose power and one disk may be gone. With two members, or with a second disk gone, a
+ * majority is lost, or a write may have had no other copy.
+ *
+ * The disk is not deleted. Its member stays frozen until the others have acknowledged writes without it, which makes
+ * their history the one that counts. The leader's syncs go on to the end, so it acknowledges whatever the others confirm.
+ */
+const powerLossFailover: Fault = {
+  endsTerm: true,
+  isSlow: true,
+  minReplicas: 3,
+  summary: "all followers lose power, and must go on without the leader's disk (embedded cluster only)",
+  async inject(input) {
+    const { context, holdMs, log, random = Math.random } = input;
+    const pods = followersOf(input).map(nameOf);
+    const markStart = (): void => {
+      input.burst?.(STRIKE_MS);
+      input.markStart?.();
+    };
+    const pause = (forMs: number) => sleep(input, forMs);
+    const spec = { kind: "power-loss", pods, afterMs: holdMs, seed: Math.floor(random() * 2 ** 32) };
+    await strike({ ...context, log, pause, markStart }, spec);
+    return {
+      how: `${pods.join(", ")} lost power, and SIGSTOP in ${input.leader.name} until they go on without it`,
+      heal: await inject(input, "pause", [input.pod]),
+    };
+  },
+};
+
+export const failoverFaults = {
+  "pause-partition": pausePartition,
+  "cut-link": cutLink,
+  "election-crash": electionCrash,
+  "power-loss-failover": powerLossFailover,
+};

@@ -1,0 +1,62 @@
+/** The steps of which the embedded cluster's faults with several parts are made. */
+import { setTimeout as delay } from "node:timers/promises";
+import { copiesOf } from "@coracle/backup";
+import { nameOf } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { DrillError, isDrillError } from "../errors.ts";
+import { injectFault } from "./fault-objects.ts";
+import { hasRestarted } from "./signals.ts";
+import type { FaultInput } from "./types.ts";
+
+export type Heal = () => Promise<void>;
+
+export const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string, pods: readonly Pod[], settings = {}) =>
+  injectFault(
+    context,
+    kind,
+    { kind, namespace: context.namespace, pods: pods.map(nameOf), ...settings },
+    holdMs + timeoutMs,
+  );
+
+export const sleep = ({ pause = delay }: FaultInput, forMs: number): Promise<void> => pause(forMs);
+
+/** For `catch`: takes another way if the cluster refuses a step for these pods. */
+export const otherwise =
+  (step: () => Promise<Heal> = async () => async () => {}) =>
+  (error: unknown): Promise<Heal> => {
+    if (!isDrillError(error, "impossible")) throw error;
+    return step();
+  };
+
+/** Runs `work`, and heals only if it fails. */
+export async function healOnError<T>(heal: Heal, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    await heal();
+    throw error;
+  }
+}
+
+export const followersOf = ({ pod, pods }: FaultInput): Pod[] => copiesOf(pod, pods());
+
+/** Many elections prefer the first or the last name, so repetitions take turns. */
+export function chooseFollower(input: FaultInput): Pod {
+  const follower = followersOf(input).at((input.repetition ?? 0) % 2 === 0 ? 0 : -1);
+  if (!follower) throw new DrillError("impossible", "there is no follower");
+  return follower;
+}
+
+/** Kills the pods at once, and resolves when they have started again, without the kubelet's back-off. */
+export async function rebootPods(input: FaultInput, killed: readonly Pod[]): Promise<void> {
+  const { context, plugin, pods, waitFor } = input;
+  const spec = { kind: "kill", namespace: context.namespace, pods: killed.map(nameOf), reboot: true };
+  const deleteFault = await injectFault(context, "reboot", spec, undefined);
+  await deleteFault();
+  const isBack = (pod: Pod): boolean =>
+    hasRestarted(
+      { pod, container: plugin.container },
+      pods().find((each) => nameOf(each) === nameOf(pod)),
+    );
+  await waitFor("the pods to start again", () => killed.every(isBack));
+}

@@ -1,0 +1,28 @@
+/** How long a drill's clients wait, and how long they pause after failures. Both follow the measured round trip. Pure. */
+import type { Access } from "./plugin.ts";
+
+type Measured = Pick<Access, "roundTripMs">;
+
+/** Assumed until it is measured. A forwarded port and a TLS handshake may take seconds. */
+export const UNMEASURED_ROUND_TRIP_MS = 5000;
+const ROUND_TRIPS_PER_LIMIT = 3;
+const MAX_LIMIT_MS = 30_000;
+const FIRST_BACKOFF_MS = 25;
+/** A longer pause would count as downtime of a quick service. */
+const QUICK_BACKOFF_MS = 50;
+/** In a long outage the pause keeps growing, which leaves members that start the CPU time for it. */
+const BACKOFF_PER_FAILURE_MS = 5;
+const OUTAGE_BACKOFF_MS = 1000;
+
+/** The time limit of a call, including its connection. Ask again for each, since the round trip changes. */
+export const timeLimitMs = ({ roundTripMs = 0 }: Measured, atLeastMs = 1000): number =>
+  Math.max(atLeastMs, Math.min(MAX_LIMIT_MS, Math.ceil(ROUND_TRIPS_PER_LIMIT * roundTripMs)));
+
+/** The pause after so many failures. Clients that reconnect at once slow the others down. `random` is in [0, 1). */
+export function backoffMs(failuresInARow: number, { roundTripMs = 0 }: Measured, random: number): number {
+  if (failuresInARow === 0) return 0;
+  const outageMs = Math.min(OUTAGE_BACKOFF_MS, BACKOFF_PER_FAILURE_MS * failuresInARow);
+  const ceilingMs = Math.max(QUICK_BACKOFF_MS, roundTripMs, outageMs);
+  const longestMs = Math.min(FIRST_BACKOFF_MS * 2 ** (failuresInARow - 1), ceilingMs);
+  return Math.max(FIRST_BACKOFF_MS, (longestMs * (1 + random)) / 2);
+}
