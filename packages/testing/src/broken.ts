@@ -45,7 +45,8 @@ export async function loadBroken<Module>(url: URL, changes: readonly Mutation[])
   }
 }
 
-function mutate(text: string, { file, from, to }: Mutation): string {
+/** The text with the change made. Throws unless `from` occurs exactly once. */
+export function mutate(text: string, { file, from, to }: Mutation): string {
   const parts = text.split(from);
   if (parts.length !== 2) throw new TypeError(`${file} has ${parts.length - 1} places with: ${from}`);
   return parts.join(to);
