@@ -31,6 +31,7 @@ import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
 import { UNMEASURED_ROUND_TRIP_MS } from "./time-limit.ts";
 import { checkHistory } from "./verdict.ts";
+import { accessAt, chooseWorkloads, startWorkloads } from "./workload-run.ts";
 
 export interface RunDrillOptions {
   readonly system: string;
@@ -50,6 +51,8 @@ export interface RunDrillOptions {
   readonly clients: number;
   /** Relative weights of the operations, by name; if empty, the plug-in's defaults. */
   readonly mix: Readonly<Record<string, number>>;
+  /** The workloads to run, by name, or `all`. Default: all with the default plan and the default mix, otherwise none. */
+  readonly workloads?: readonly string[] | undefined;
   /** Timeout of each wait. */
   readonly timeoutMs: number;
   /** How long the system may take to serve once its pods are ready, before the first fault. Default: `timeoutMs`. */
@@ -93,6 +96,8 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
 
 async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> {
   const { earlier } = options;
+  const isDefault = options.rounds !== undefined && Object.keys(options.mix).length === 0;
+  const chosen = chooseWorkloads(options.plugin, options.workloads ?? [isDefault ? "all" : "none"]);
   const startedAt = new Date().toISOString();
   const recorder = new HistoryRecorder<unknown, unknown>();
   const members = await followMembers(options.context, options.plugin.port);
@@ -110,15 +115,27 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     members.service = await findRoute(options.context, members, options.plugin.port);
     members.roundTripMs = await measureRoundTrip(load);
     const running = startLoad(load);
+    const workloads = startWorkloads({
+      ...load,
+      workloads: options.plugin.workloads ?? {},
+      chosen,
+      access: accessAt(options.context, members, options.plugin.workloadPort),
+      seed: options.seed,
+      now: () => recorder.now(),
+      hasChangedClock: () =>
+        [...(earlier?.faults ?? []), ...run.reportsWithCurrent().map(({ fault }) => fault)].some((name) => name.includes("clock")),
+    });
+    const hasAnomaly = (): boolean => running.hasAnomaly() || workloads.hasAnomaly();
     const endProgress = followProgress(options.progress, recorder, run, terms);
     let earlyEnd: EarlyEnd | undefined;
     try {
-      earlyEnd = await run.injectAll(running).then(
+      earlyEnd = await run.injectAll({ ...running, hasAnomaly }).then(
         () => undefined,
         (error) => earlyEndOf(error, run, recorder, earlier !== undefined),
       );
     } finally {
-      await running.stop().finally(endProgress);
+      const stopped = workloads.stop({ hasRecovered: earlyEnd === undefined });
+      await running.stop().finally(() => stopped.then(endProgress));
     }
     const slices = recorder.slices();
     if (!earlyEnd) options.report("reading back what was written");
@@ -155,6 +172,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
           unread: [],
           noVerdict: beforeFaultMessage(unreadSentences(unread).join(""), recorder.commonestError()),
         }),
+      ...workloads.facts(),
       ...earlyEnd,
     };
     return concludeReport(facts);

@@ -15,8 +15,8 @@ export function sinceFaultText({ faults }: Pick<DrillReport, "faults">, atMs: nu
   return `${(Math.abs(sinceMs) / 1000).toFixed(2)} s ${sinceMs < 0 ? "before" : "after"} ${event}`;
 }
 
-export const anomalyTitle = ({ kind, count }: Anomaly): string =>
-  count === 1 ? anomalyName(kind) : `${anomalyName(kind)} (first of ${count.toLocaleString("en")})`;
+export const anomalyTitle = ({ kind, count, workload }: Anomaly): string =>
+  `${anomalyName(kind)}${workload ? ` in ${workload}` : ""}${count === 1 ? "" : ` (first of ${count.toLocaleString("en")})`}`;
 
 export const EVIDENCE_HEAD = ["Sent", "Answered", "Pod", "Key", "Operation", "Answer", "When"];
 

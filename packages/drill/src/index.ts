@@ -32,7 +32,8 @@ export type { MemberResult, Verification } from "@coracle/base/integrity";
 export { type VerifyOptions, type VerifyTarget, verifyMembers } from "@coracle/base/integrity";
 export type { ShardsReport, ShardsRule } from "@coracle/kube/shards";
 export type { Model } from "@coracle/sim";
-export type { Anomaly, AnomalyKind } from "./anomalies/anomaly.ts";
+export type { Anomaly, AnomalyKind, Finding, WorkloadOperation } from "./anomalies/anomaly.ts";
+export type { DrillWorkload, Round, RoundPlan, Script, WorkloadClient, WorkloadInput } from "./client-workload.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
 export {
   amongThemselves,
@@ -97,8 +98,12 @@ export {
   type ScenarioResult,
   type ScenarioVerdict,
 } from "./scenarios/types.ts";
-export type { ServiceClient, ServiceTarget } from "./service/client.ts";
+export type { ServiceClient, ServiceTarget, ServiceWorkload } from "./service/client.ts";
+export type { RedisReply } from "./service/redis.ts";
 export { protocols, type ServiceOptions, serviceDrill } from "./service/service.ts";
+export type { Dial, Link, RedisCall } from "./service/workloads/client.ts";
+export type { EtcdSecurity } from "./service/workloads/endpoints.ts";
+export { etcdWorkloads, redisWorkloads } from "./service/workloads/workloads.ts";
 export type { Increment } from "./shards/owners.ts";
 export { scaleShards } from "./shards/scale-in-drill.ts";
 export type { Comparison } from "./storage/comparison.ts";
@@ -108,4 +113,6 @@ export { findLeader } from "./terms.ts";
 export { backoffMs, timeLimitMs } from "./time-limit.ts";
 export type { UndoStep } from "./undo-step.ts";
 export { unreachable, until, waitUntilNone } from "./wait.ts";
+export type { WorkloadReport } from "./workload-report.ts";
+export { chooseWorkloads } from "./workload-run.ts";
 export { deleteClaims, findWorkload, ifFound, ignoreExisting, isRolledOut } from "./workloads.ts";

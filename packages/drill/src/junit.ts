@@ -9,6 +9,7 @@ import { type DrillReport, verdictOf } from "./report.ts";
 import { scenarioSummary } from "./scenarios/run.ts";
 import type { ScenarioReport } from "./scenarios/types.ts";
 import { summaryOf } from "./summary.ts";
+import { uncoveredOf } from "./workload-report.ts";
 
 interface Problem {
   readonly tag: "failure" | "error" | "skipped";
@@ -54,6 +55,7 @@ function drillCases(report: DrillReport): TestCase[] {
     ...untriedOf(report).map((name) =>
       skippedCase(name, skipped.find(({ fault }) => fault === name)?.reason ?? "not tested"),
     ),
+    ...uncoveredOf(report.workloads).map(({ name, reason }) => skippedCase(name, reason)),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** The load generator: concurrent clients that keep sending operations during faults, and record each outcome. */
 import { setTimeout as delay } from "node:timers/promises";
 import { checkLinearizable, type Operation, operationsByKey, Random } from "@coracle/sim";
+import { READER } from "./anomalies/anomaly.ts";
 import { DrillError } from "./errors.ts";
 import { createNames } from "./names.ts";
 import { percentile } from "./percentile.ts";
@@ -323,8 +324,7 @@ export async function readBackAtMembers<State, In, Out>(options: LoadOptions<Sta
   await Promise.all(access.members().map(({ name }) => run(name)));
 }
 
-/** Name of the client that reads everything back. */
-export const READER = "reader";
+export { READER };
 
 async function retryUntilAnswered<Out>(
   call: () => Promise<Outcome<Out>>,

@@ -6,6 +6,7 @@
 
 import type { ShardsRule } from "@coracle/kube/shards";
 import type { Model, Operation, Random } from "@coracle/sim";
+import type { DrillWorkload } from "./client-workload.ts";
 import type { HeavyRequest } from "./heavy.ts";
 import type { Increment } from "./shards/owners.ts";
 
@@ -176,6 +177,10 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   readonly snapshots?: SnapshotsPlugin;
   /** Whether the member keeps its writes on disk; undefined if unknown. If not, the default plan kills no member. */
   isPersistent?(access: Access, member: Member): Promise<boolean | undefined>;
+  /** What runs beside the operations above, by name. */
+  readonly workloads?: Readonly<Record<string, DrillWorkload>>;
+  /** The pods' port for the workloads' clients. Default: `port`. */
+  readonly workloadPort?: number;
 }
 
 export const isCounter = ({ model }: { readonly model: object }): boolean =>

@@ -8,6 +8,7 @@ import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { OperationCounts, TimeSlice } from "./recorder.ts";
 import { type Comparison, comparisonSentence } from "./storage/comparison.ts";
+import { idleWorkloadsText, type WorkloadReport, workloadViolations } from "./workload-report.ts";
 
 export interface SkippedFault {
   readonly fault: FaultName;
@@ -49,6 +50,8 @@ export interface DrillReport {
   readonly anomalies?: readonly Anomaly[];
   /** What the verdict says nothing about: "failover", skipped faults, and classes of failure. Older reports lack it. */
   readonly untried?: readonly string[];
+  /** What each workload has covered and found. Older reports lack it. */
+  readonly workloads?: readonly WorkloadReport[];
   /** Keys of which an acknowledged write is missing at the end. */
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. Older reports lack them. */
@@ -87,7 +90,7 @@ export function concludeReport(facts: DrillFacts): DrillReport {
   ]);
   return {
     ...facts,
-    anomalies: [...anomalies, ...others],
+    anomalies: [...anomalies, ...(facts.workloads ?? []).flatMap((workload) => workload.anomalies), ...others],
     untried: untriedOf(facts),
     broken: violatedGuarantees(facts),
   };
@@ -111,6 +114,7 @@ export function violatedGuarantees(report: DrillFacts): string[] {
       : []),
     ...unreadSentences(unread),
     ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.${found}`]),
+    ...workloadViolations(report.workloads),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((violation) => `Under ${fault}: ${violation}`)),
     ...(report.comparison?.unexplained ?? []),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
@@ -143,7 +147,7 @@ export function verdictOf(report: DrillReport): string {
   const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
   const limit = failoversOf(report) > 0 ? "" : " But no failover took place, so none is shown to be safe.";
   const { writes, rounds } = tallyOf(report);
-  const checked = `${writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}`;
+  const checked = `${writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}`;
   const untried = skippedOf(report).join(", ");
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`

@@ -6,6 +6,7 @@ import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf } from "./report.ts";
 import { comparisonText } from "./storage/comparison.ts";
+import { operationCoverage } from "./workload-report.ts";
 
 export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
@@ -43,11 +44,15 @@ export function summaryOf(report: DrillReport): string {
 }
 
 export const limitsOfPass = (report: DrillReport): ReturnType<typeof coverageOf> =>
-  report.broken.length === 0 && report.noVerdict === undefined ? coverageOf(report) : [];
+  report.broken.length === 0 && report.noVerdict === undefined
+    ? [...coverageOf(report), ...operationCoverage(report.workloads)]
+    : [];
 
 /** Whether a named anomaly makes the raw history needless. */
 const isExplained = ({ anomalies = [] }: DrillReport): boolean =>
-  anomalies.some(({ kind, operations }) => kind !== "not-linearizable" && operations.length > 0);
+  anomalies.some(
+    ({ kind, operations, workload }) => kind !== "not-linearizable" && workload === undefined && operations.length > 0,
+  );
 
 /** The time of an election is shown only for a failover. */
 export const faultTimes = (fault: FaultReport): string[] =>

@@ -17,6 +17,7 @@ import { MemberClient, RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";
 import { shards } from "./drill-shards.ts";
+import { workloads } from "./drill-workloads.ts";
 import type { Reply } from "./reply.ts";
 import type { ReshardProgress } from "./shards/types.ts";
 
@@ -45,6 +46,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
       return BALLAST_BYTES;
     },
   },
+  workloads,
   connect: (access) => registersAt(new RoutingClient(access)),
   connectTo: (access, member) => registersAt(new MemberClient(access, member)),
   processId: async (access, member) => (await statusOf(access, member)).pid,

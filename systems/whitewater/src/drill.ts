@@ -16,11 +16,12 @@ import {
   timeLimitMs,
   unreachable,
 } from "@coracle/drill";
-import { isKubeError } from "@coracle/kube";
 import type { RaftStatus } from "@coracle/raft";
 import { requestJson, sendRequest, type Target } from "./cli/client.ts";
 import { Session } from "./cli/session.ts";
 import { addBallast, heavyWork } from "./drill-heavy.ts";
+import { readMembersSecret } from "./drill-secret.ts";
+import { ETCD_PORT, workloads } from "./drill-workloads.ts";
 import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
 
 const PORT = 8090;
@@ -29,8 +30,6 @@ const HEAVY_TIMEOUT_MS = 120_000;
 const BALLAST_TIMEOUT_MS = 10_000;
 /** Timeout for requests about the members, which are made all the time. */
 const STATUS_TIMEOUT_MS = 500;
-/** The members' Secret. If it has `user` and `password`, the drill signs in with them. `ca.crt` is the CA for TLS. */
-const SECRET = "whitewater-members";
 /** The members with the lowest ordinals vote; see MAX_VOTERS. */
 const MAX_VOTERS = 5;
 
@@ -56,6 +55,8 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   container: "whitewater",
   leader: newestLeader,
   ...registers,
+  workloads,
+  workloadPort: ETCD_PORT,
   connect: (access) => new RoamingClient(access),
   connectTo: memberClient,
   processId: async (access, member) => (await statusOf(access, member)).pid,
@@ -88,19 +89,8 @@ function credentialsOf(access: Access): Promise<Credentials> {
 }
 
 async function readCredentials(access: Access): Promise<Credentials> {
-  const read = (key: string): Promise<string | undefined> =>
-    access.secret(SECRET, key).catch((error: unknown) => {
-      // Whoever may not read Secrets can still drill members that ask for neither user nor TLS.
-      if (isKubeError(error, "forbidden")) return undefined;
-      throw error;
-    });
-  const [ownUser, ownPassword, rootPassword, ca] = await Promise.all(
-    ["user", "password", "root-password", "ca.crt"].map(read),
-  );
-  // The chart mounts root's password beside the Secret's keys.
-  const [user, password] = ownUser === undefined ? ["root", rootPassword] : [ownUser, ownPassword];
-  if (password === undefined) return { ca };
-  return { ca, session: new Session(user.trim(), async () => password.replace(/\r?\n$/, "")) };
+  const { user, ca } = await readMembersSecret(access);
+  return user ? { ca, session: new Session(user.name, async () => user.password) } : { ca };
 }
 
 async function targetOf(access: Access, { host, port, servesTls }: Member, atLeastMs: number): Promise<Target> {

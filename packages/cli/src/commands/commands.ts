@@ -130,6 +130,11 @@ export const commands: readonly CommandDefinition[] = [
         isList: true,
       },
       {
+        flags: "--workload <names>",
+        description: "such as transactions,locks; or all, or none (default: all, but none with --fault or --ops)",
+        isList: true,
+      },
+      {
         flags: "--seed <number>",
         description: "seed that determines keys, operations and the order of faults (default: the time)",
       },

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseHumanDurationMs } from "@coracle/base/duration";
 import {
+  chooseWorkloads,
   type DataChecks,
   type DrillPlugin,
   type DrillProgress,
@@ -86,7 +87,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   const copy = new VolumeCopy(call);
   let drillContext: OpenDrillContext | undefined;
   try {
-    const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port];
+    const ports = isScenarioPlugin(plugin) ? (plugin.ports ?? []) : [plugin.port, plugin.workloadPort ?? []].flat();
     const deployment = await finding;
     const dataChecks = system.integrity && dataChecksOf(deployment, call, abort.signal);
     const backupContext = await backupContextOf(call, deployment);
@@ -191,7 +192,7 @@ interface DrillResult {
 type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
 function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
-  const settings = drillSettings(options);
+  const settings = { ...drillSettings(options), workloads: workloadsOf(plugin, options) };
   return async (drillRun) => {
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
@@ -219,6 +220,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
   if (options.duration !== undefined) throw usageError("--duration is for the drills of stores. Here, use --repeat.");
+  workloadsOf({}, options);
   const { repeat, ...common } = commonSettings(options);
   const named = options.fault === undefined ? usualScenarios(plugin, options) : listOf(options.fault);
   const unknown = named.find((each) => !Object.hasOwn(plugin.scenarios, each));
@@ -309,6 +311,15 @@ function durationOf(text: string): number {
   const durationMs = parseHumanDurationMs(text);
   if (durationMs) return durationMs;
   throw usageError(`--duration takes a time with its unit, such as 10m or 8h, not ${text}.`);
+}
+
+/** Throws a usage error for a workload that the system does not have. */
+function workloadsOf(plugin: Pick<DrillPlugin, "workloads">, { workload }: OptionValues): string[] | undefined {
+  try {
+    return workload === undefined ? undefined : chooseWorkloads(plugin, listOf(workload));
+  } catch (error) {
+    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
+  }
 }
 
 const shardCount = (text: string): number => numberOption("--shards", text, { min: 1, max: 1000, otherwise: 1 });

@@ -13,15 +13,44 @@ const KINDS = [
   "diverged-replicas",
   "stale-read",
   "not-linearizable",
+  "incompatible-order",
+  "intermediate-read",
+  "write-cycle",
+  "circular-information-flow",
+  "read-skew",
+  "write-skew",
+  "not-strictly-serializable",
+  "invented-item",
+  "lost-item",
+  "duplicate-delivery",
+  "two-holders",
+  "early-expiry",
+  "missed-expiry",
+  "invented-event",
+  "missed-event",
+  "duplicate-event",
+  "reordered-events",
   "damaged-data",
   "did-not-recover",
 ] as const;
 
-export type AnomalyKind = (typeof KINDS)[number];
+/** A user's workload may name others. */
+export type AnomalyKind = (typeof KINDS)[number] | (string & {});
+
+/** Name of the client that reads everything back. */
+export const READER = "reader";
 
 export interface RecordedOperation<In = unknown, Out = unknown> extends Operation<In, Out> {
   /** The pod that answered, if the client knows it. */
   readonly member?: string | undefined;
+  /** How the evidence shows an operation of a workload. */
+  readonly words?: { readonly request: string; readonly answer: string };
+}
+
+/** One that was not answered has `returnedAt` Infinity and no output. It may take effect at any time, or never. */
+export interface WorkloadOperation<In = unknown, Out = unknown> extends RecordedOperation<In, Out> {
+  /** Set if it was not answered, and certainly has no effect. */
+  readonly isRefused?: boolean;
 }
 
 /** One occurrence of an anomaly. */
@@ -29,7 +58,7 @@ export interface Finding {
   readonly kind: AnomalyKind;
   /** What happened, and at which pods. */
   readonly sentence: string;
-  /** The evidence: at most three operations. In JSON, `returnedAt` is null for a call that never returned. */
+  /** The evidence: a few operations. In JSON, `returnedAt` is null for a call that never returned. */
   readonly operations: readonly RecordedOperation[];
 }
 
@@ -37,6 +66,8 @@ export interface Finding {
 export interface Anomaly extends Finding {
   /** How many occurrences were found. */
   readonly count: number;
+  /** The workload that found it, if one did. */
+  readonly workload?: string;
 }
 
 /** An acknowledged write that is missing at the end, and what was read instead. */
@@ -56,7 +87,7 @@ export const anomalyName = (kind: AnomalyKind): string => kind.replaceAll("-", "
 /** One anomaly for each kind that was found, the most telling first. */
 export function rankAnomalies(findings: readonly Finding[]): Anomaly[] {
   const timeOf = ({ operations }: Finding): number => operations[0]?.calledAt ?? 0;
-  return KINDS.flatMap((kind) => {
+  return [...new Set([...KINDS, ...findings.map(({ kind }) => kind)])].flatMap((kind) => {
     const all = findings.filter((finding) => finding.kind === kind).sort((a, b) => timeOf(a) - timeOf(b));
     return all[0] ? [{ ...all[0], count: all.length }] : [];
   });

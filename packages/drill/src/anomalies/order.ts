@@ -2,8 +2,7 @@
  * The real-time order of operations. One precedes another only if it returned before the other was called. So an
  * operation with an unknown outcome precedes nothing, which is what keeps every anomaly's proof sound.
  */
-import { READER } from "../load.ts";
-import type { RecordedOperation } from "./anomaly.ts";
+import { READER, type RecordedOperation } from "./anomaly.ts";
 
 export const isFinal = ({ client }: RecordedOperation): boolean => client === READER;
 export const isAnswered = ({ returnedAt }: RecordedOperation): boolean => Number.isFinite(returnedAt);

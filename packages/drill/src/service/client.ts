@@ -1,4 +1,5 @@
 /** The client interface through which a drill reads and writes a user's own service. */
+import type { DrillWorkload, WorkloadInput } from "../client-workload.ts";
 import type { Access, Member } from "../plugin.ts";
 
 /** The member that one call goes to. */
@@ -26,6 +27,15 @@ export interface ServiceClient {
   isInSync?(target: ServiceTarget): Promise<boolean>;
   /** Whether this member keeps its writes on disk. If not, the default drill kills no member. */
   isPersistent?(target: ServiceTarget): Promise<boolean>;
+  /** What runs beside the reads and writes, by name. */
+  readonly workloads?: Readonly<Record<string, ServiceWorkload>>;
+}
+
+/** A workload of a user's module. Its operations go to the leader. */
+export interface ServiceWorkload<In extends WorkloadInput = WorkloadInput, Out = unknown>
+  extends Omit<DrillWorkload<In, Out>, "connect"> {
+  /** Resolves with the service's answer. A call that rejects may have taken effect or not. It must not be repeated. */
+  perform(target: ServiceTarget, key: string, input: In): Promise<Out>;
 }
 
 /** A client that stays with one member. It is closed after a call has failed. */

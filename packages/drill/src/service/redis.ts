@@ -1,4 +1,4 @@
-/** A minimal Redis client: GET, SET and INFO on one connection. Libraries would reconnect and repeat commands. */
+/** A minimal Redis client: one command at a time, on one connection. Libraries would reconnect and repeat commands. */
 import { connect, type Socket } from "node:net";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ProtocolSettings, ServiceTarget } from "./client.ts";
@@ -6,7 +6,10 @@ import type { Connection, Protocol, ProtocolSettings, ServiceTarget } from "./cl
 /** The drill's values are short, and so is INFO. */
 const MAX_REPLY_BYTES = 1 << 20;
 
-class RedisConnection implements Connection {
+/** Only a list contains errors: a command whose reply is one rejects. */
+export type RedisReply = string | number | null | Error | readonly RedisReply[];
+
+export class RedisConnection implements Connection {
   readonly #password: ProtocolSettings["password"];
   #socket: Socket | undefined;
   #chunks: AsyncIterator<string> | undefined;
@@ -29,6 +32,11 @@ class RedisConnection implements Connection {
   }
 
   async #call(target: ServiceTarget, ...words: readonly string[]): Promise<string | null> {
+    const reply = await this.command(target, ...words);
+    return reply === null ? null : String(reply);
+  }
+
+  async command(target: ServiceTarget, ...words: readonly string[]): Promise<RedisReply> {
     if (!this.#socket) await this.#open(target);
     this.#socket?.write(
       `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`,
@@ -57,20 +65,39 @@ class RedisConnection implements Connection {
 }
 
 /** Returns undefined while the reply is not complete. Throws if it is an error. */
-export function replyOf(text: string): string | null | undefined {
-  const end = text.indexOf("\r\n");
-  if (end < 0) return undefined;
-  const line = text.slice(1, end);
-  if (text[0] === "+") return line;
-  if (text[0] === "-") {
+export function replyOf(text: string): RedisReply | undefined {
+  const reply = parse(text, 0)?.reply;
+  if (reply instanceof Error) throw reply;
+  return reply;
+}
+
+function parse(text: string, start: number): { reply: RedisReply; end: number } | undefined {
+  const lineEnd = text.indexOf("\r\n", start);
+  if (lineEnd < 0) return undefined;
+  const [type, line] = [text[start], text.slice(start + 1, lineEnd)];
+  let end = lineEnd + 2;
+  if (type === "+" || type === ":") return { reply: type === "+" ? line : Number(line), end };
+  if (type === "-") {
     const remedy = line.startsWith("NOAUTH") ? ' Add "password": { "secret": NAME, "key": KEY } to the settings' : "";
-    throw new DrillError("bad-plan", `${line}${remedy}`);
+    return { reply: new DrillError("bad-plan", `${line}${remedy}`), end };
   }
-  if (text[0] !== "$")
-    throw new DrillError("bad-plan", `this is not Redis' protocol: ${text.slice(0, Math.min(end, 40))}`);
-  if (line === "-1") return null;
-  const last = end + 2 + Number(line);
-  return text.length < last + 2 ? undefined : text.slice(end + 2, last);
+  if (type !== "$" && type !== "*")
+    throw new DrillError(
+      "bad-plan",
+      `this is not Redis' protocol: ${text.slice(start, Math.min(lineEnd, start + 40))}`,
+    );
+  if (line === "-1") return { reply: null, end };
+  const length = Number(line);
+  if (type === "$")
+    return text.length < end + length + 2 ? undefined : { reply: text.slice(end, end + length), end: end + length + 2 };
+  const reply: RedisReply[] = [];
+  while (reply.length < length) {
+    const item = parse(text, end);
+    if (!item) return undefined;
+    reply.push(item.reply);
+    end = item.end;
+  }
+  return { reply, end };
 }
 
 export const redis: Protocol = { port: 6379, open: (settings) => new RedisConnection(settings) };

@@ -12,6 +12,8 @@ import { http } from "./http.ts";
 import { counter, type ServiceInput, store } from "./models.ts";
 import { redis } from "./redis.ts";
 import { PROBE_TIMEOUT_MS } from "./session.ts";
+import { redisEndpoint } from "./workloads/endpoints.ts";
+import { etcdWorkloads, moduleWorkloads, redisWorkloads } from "./workloads/workloads.ts";
 
 /** The protocols that need no module. */
 export const protocols = { redis, etcd, http } satisfies Readonly<Record<string, Protocol>>;
@@ -53,6 +55,7 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     ...dataType,
     ...(options.consistentReads === "none" && { operations: writes }),
     allowWipe: options.allowWipe,
+    workloads: workloadsOf(options),
     connect: (access, purpose) => clients.connect(access, purpose),
     connectTo: (access, member) => clients.connectTo(access, member),
     isPersistent: (access, member) => clients.withSession(access, member, (session) => session.isPersistent()),
@@ -60,6 +63,14 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     unsettled: async (access, members) =>
       access.members().length < members ? `${members} members to have an address` : clients.whyNotReady(access),
   };
+}
+
+function workloadsOf(options: ServiceOptions): NonNullable<DrillPlugin["workloads"]> {
+  const { client, consistentReads = "all" } = options;
+  const mayBeStale = consistentReads === "none";
+  if (client === "redis") return redisWorkloads({ ...redisEndpoint(options), mayBeStale });
+  if (client === "etcd") return etcdWorkloads({ needsLeader: consistentReads !== "all", mayBeStale });
+  return typeof client === "string" ? {} : moduleWorkloads(client.workloads);
 }
 
 function functionsOf({ read, write, add, isLeader, isInSync, isPersistent }: ServiceClient): Connection {

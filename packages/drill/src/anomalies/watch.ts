@@ -1,0 +1,68 @@
+/**
+ * Checks watches: from its first revision up to the last that it delivered, each has every event once and in order.
+ *
+ * A watch may lag by any time, so nothing is demanded beyond its last event. An event is known if its write was
+ * acknowledged with a revision, or if any watch has delivered it.
+ */
+import type { Finding, WorkloadOperation } from "./anomaly.ts";
+import { isAnswered } from "./order.ts";
+import { podOf } from "./words.ts";
+
+/** A null value is a deletion. */
+export type Change = readonly [name: string, value: number | null];
+export type WatchEvent = readonly [revision: number, ...Change];
+
+export type WatchInput =
+  | { readonly op: "put" | "delete"; readonly changes: readonly Change[] }
+  /** It ends after `count` events, or at the revision `until`. */
+  | { readonly op: "watch"; readonly from: number; readonly count?: number; readonly until?: number };
+
+/** The events that a write has caused, or a watch has delivered. */
+export type WatchOutput = readonly WatchEvent[];
+
+type Operation = WorkloadOperation<WatchInput, WatchOutput>;
+
+const eventText = ([revision, name, value]: WatchEvent): string =>
+  `${value === null ? `the deletion of ${name}` : `the put of ${value} to ${name}`} at revision ${revision}`;
+
+export function checkWatches(history: readonly Operation[]): Finding[] {
+  const writes = history.filter(({ input }) => input.op !== "watch");
+  const watches = history.filter(({ input }) => input.op === "watch");
+  const known = new Map<string, readonly [WatchEvent, Operation]>();
+  for (const write of writes) for (const event of write.output ?? []) known.set(String(event), [event, write]);
+  // Each change without an answer explains one more event.
+  const unexplained = writes
+    .filter((write) => !isAnswered(write) && !write.isRefused)
+    .flatMap(({ input }) => (input.op === "watch" ? [] : input.changes.map(String)));
+  const invented = watches.flatMap((watch) =>
+    (watch.output ?? []).flatMap((event): Finding[] => {
+      if (known.has(String(event))) return [];
+      const at = unexplained.indexOf(String(event.slice(1)));
+      const sentence = `A watch at ${podOf(watch)} delivered ${eventText(event)}, which no write explains.`;
+      if (at < 0) return [{ kind: "invented-event", sentence, operations: [watch] }];
+      unexplained.splice(at, 1);
+      known.set(String(event), [event, watch]);
+      return [];
+    }),
+  );
+  return [...invented, ...watches.flatMap((watch) => checkWatch(watch, [...known.values()]))];
+}
+
+function checkWatch(watch: Operation, known: readonly (readonly [WatchEvent, Operation])[]): Finding[] {
+  if (watch.input.op !== "watch" || !watch.output) return [];
+  const { from } = watch.input;
+  const finding = (kind: string, what: string, ...others: Operation[]): Finding[] => [
+    { kind, sentence: `A watch from revision ${from} at ${podOf(watch)} ${what}.`, operations: [...others, watch] },
+  ];
+  const delivered = new Set<string>();
+  let last = 0;
+  for (const event of watch.output) {
+    if (event[0] < from) return finding("duplicate-event", `went back to ${eventText(event)}`);
+    if (delivered.has(String(event))) return finding("duplicate-event", `delivered ${eventText(event)} twice`);
+    if (event[0] < last) return finding("reordered-events", `delivered ${eventText(event)} after revision ${last}`);
+    delivered.add(String(event));
+    last = event[0];
+  }
+  const missed = known.find(([event]) => event[0] >= from && event[0] <= last && !delivered.has(String(event)));
+  return missed ? finding("missed-event", `reached revision ${last} without ${eventText(missed[0])}`, missed[1]) : [];
+}

@@ -1,0 +1,99 @@
+/** Two locks that expire. Clients compete for the short one. The long one outlasts its round, and every failover in it. */
+import type { LockInput as In, LockOutput as Out } from "../../anomalies/locks.ts";
+import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
+import { DrillError } from "../../errors.ts";
+import type { EtcdChannel } from "../etcd.ts";
+import { bigintOf, numberOf, textOf } from "../protobuf.ts";
+import { type EtcdCommands, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
+import { get, isUnchanged, KV, put, txn } from "./etcd-requests.ts";
+
+const TTLS_MS = { short: 3000, long: 45_000 };
+/** Enough to keep the short lock beyond its first time. */
+const RENEWALS = 10;
+/** How often a client tries to take a lock that it has seen held. */
+const INTRUSION_SHARE = 0.1;
+const NOBODY: Out = { holder: null };
+
+export function planLocks({ random, operations, value }: Round): RoundPlan<In, Out> {
+  const uses = [...["release", "renew"].filter((op) => operations.includes(op)), "let expire"];
+  let turn = 0;
+  function* client(lock: keyof typeof TTLS_MS): Script<In, Out> {
+    for (;;) {
+      const seen = yield { op: "inspect", lock };
+      if (seen.kind !== "done" || (seen.output.holder !== null && !random.chance(INTRUSION_SHARE))) continue;
+      const wish = { lock, holder: value(), ttlMs: TTLS_MS[lock] };
+      const got = yield { op: "acquire", ...wish };
+      if (got.kind !== "done" || got.output.holder === null || lock === "long") continue;
+      const claim = { ...wish, lease: got.output.lease };
+      const use = uses[turn++ % uses.length];
+      if (use === "release") yield { op: "release", ...claim };
+      if (use === "renew") for (let n = 0; n < RENEWALS; n++) yield { op: "renew", ...claim };
+    }
+  }
+  function* finish(): Script<In, Out> {
+    while ((yield* untilAnswered<In, Out>({ op: "inspect", lock: "short" })).holder !== null);
+    yield* untilAnswered<In, Out>({ op: "inspect", lock: "long" });
+  }
+  const cleanUp = Object.keys(TTLS_MS).map((lock) => ({ op: "clear" as const, lock }));
+  return { clients: [client("short"), client("short"), client("long")], finish: finish(), cleanUp };
+}
+
+const ifHeld = (command: string): string =>
+  `if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call(${command}) end return 0`;
+const SCRIPTS = { renew: ifHeld("'PEXPIRE', KEYS[1], ARGV[2]"), release: ifHeld("'DEL', KEYS[1]") };
+
+/** A cache may evict a key that has a time to live whenever it likes. */
+async function requireNoEviction(call: RedisCall): Promise<void> {
+  const info = String(await call("INFO", "memory"));
+  if (/^maxmemory:[1-9]/m.test(info) && /^maxmemory_policy:(?!noeviction)/m.test(info))
+    throw new DrillError("impossible", "the service may evict keys before they expire");
+}
+
+export const redisLocks: RedisCommands<In, Out> = {
+  operations: { acquire: "SET NX PX", inspect: "GET", renew: "PEXPIRE", release: "DEL" },
+  async perform(call, prefix, input) {
+    const key = `${prefix}:${input.lock}`;
+    if (!("holder" in input)) {
+      const found = await call(input.op === "inspect" ? "GET" : "DEL", key);
+      return found === null || input.op === "clear" ? NOBODY : { holder: numberIn(found) };
+    }
+    const { op, holder } = input;
+    const ttlMs = String(input.ttlMs);
+    if (op === "acquire") {
+      await requireNoEviction(call);
+      return (await call("SET", key, String(holder), "NX", "PX", ttlMs)) === null ? NOBODY : { holder };
+    }
+    const changed = await call("EVAL", SCRIPTS[op], "1", key, String(holder), ttlMs);
+    return op === "renew" && changed === 1 ? { holder } : NOBODY;
+  },
+};
+
+async function revoke(etcd: EtcdChannel, lease: bigint): Promise<Out> {
+  if (lease !== 0n) await etcd.call("Lease/LeaseRevoke", { 1: lease });
+  return NOBODY;
+}
+
+/** Requests about leases have the TTL or the id as field 1. Their replies have the id as 2, and the TTL as 3. */
+export const etcdLocks: EtcdCommands<In, Out> = {
+  operations: { acquire: "LeaseGrant", inspect: "Txn", renew: "LeaseKeepAlive", release: "LeaseRevoke" },
+  async perform(etcd, prefix, input, signal) {
+    const key = `${prefix}:${input.lock}`;
+    if (!("holder" in input)) {
+      // A lease ends by a write. This one proves that the service can write, and so could have ended it.
+      const { pairs, term } = await txn(etcd, [get(key), put(`${prefix}:probe`, "")]);
+      if (input.op === "clear") return revoke(etcd, bigintOf(pairs[0], KV.lease));
+      return { holder: pairs[0] ? numberIn(textOf(pairs[0], KV.value)) : null, term };
+    }
+    const { op, holder } = input;
+    if (op === "release") return revoke(etcd, BigInt(input.lease ?? 0));
+    if (op === "renew") {
+      for await (const reply of etcd.stream("Lease/LeaseKeepAlive", { 1: BigInt(input.lease ?? 0) }, signal))
+        return numberOf(reply, 3) > 0 ? { holder } : NOBODY;
+      throw new DrillError("unreachable", "the renewal was not answered");
+    }
+    const granted = await etcd.call("Lease/LeaseGrant", { 1: input.ttlMs / 1000 });
+    const lease = bigintOf(granted, 2);
+    const { hasSucceeded } = await txn(etcd, [put(key, String(holder), lease)], [isUnchanged(key, 0)]);
+    return hasSucceeded ? { holder, lease: String(lease), ttlMs: 1000 * numberOf(granted, 3) } : revoke(etcd, lease);
+  },
+};

@@ -1,0 +1,80 @@
+/** Queues in Redis: a list with blocking pops, and a stream with a consumer group. */
+import type { QueueInput as In, QueueOutput as Out } from "../../anomalies/queue.ts";
+import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
+import { reasonOf } from "../../wait.ts";
+import type { RedisReply } from "../redis.ts";
+import { listOf, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
+
+/** Before Redis 6, BLPOP takes only whole seconds. */
+const BLOCK_MS = 1000;
+const GROUP = "drill";
+/** Some items stay pending, which a failover must not forget. */
+const ACK_SHARE = 0.8;
+/** Each client's share of pushes. About as much is pushed as taken, so that the queue is now empty and now not. */
+const PUSH_SHARES = { list: [1, 0.5, 0], stream: [1, 0.1, 0] };
+
+export function planQueue({ random, value }: Round, type: "list" | "stream"): RoundPlan<In, Out> {
+  function* client(pushShare: number): Script<In, Out> {
+    if (type === "stream") yield* untilAnswered<In, Out>({ op: "create" });
+    for (;;) {
+      const outcome = yield random.chance(pushShare) ? { op: "push", item: value() } : { op: "take" };
+      const { items: [item] = [], id } = outcome.kind === "done" ? outcome.output : ({} as Out);
+      if (item !== undefined && id !== undefined && random.chance(ACK_SHARE)) yield { op: "ack", item, id };
+    }
+  }
+  function* finish(): Script<In, Out> {
+    yield* untilAnswered<In, Out>({ op: "remaining" });
+  }
+  return { clients: PUSH_SHARES[type].map(client), finish: finish() };
+}
+
+const waitMs = ({ op }: In): number => (op === "take" ? BLOCK_MS : 0);
+
+export const redisLists: RedisCommands<In, Out> = {
+  operations: { push: "RPUSH", take: "BLPOP" },
+  waitMs,
+  async perform(call, key, input) {
+    if (input.op === "push") return call("RPUSH", key, String(input.item)).then(() => ({}));
+    if (input.op === "remaining") return { items: listOf(await call("LRANGE", key, "0", "-1")).map(numberIn) };
+    const popped = await call("BLPOP", key, String(BLOCK_MS / 1000));
+    return { items: popped === null ? [] : [numberIn(listOf(popped)[1])] };
+  },
+};
+
+/** `from` is `>` for entries that were never delivered, and `0` for those that are pending. */
+async function readGroup(call: RedisCall, key: string, from: string, ...options: string[]) {
+  const reply = await call("XREADGROUP", "GROUP", GROUP, "consumer", ...options, "STREAMS", key, from);
+  const entries = reply === null ? [] : listOf(listOf(listOf(reply)[0])[1]).map(listOf);
+  // A pending entry that is no longer in the stream has no fields.
+  return entries.flatMap(([id, fields]) => (fields ? [{ id: String(id), item: numberIn(listOf(fields)[1]) }] : []));
+}
+
+/** Returns a handler that takes the error with this code for an empty answer. */
+const orNothing =
+  (code: string) =>
+  (error: unknown): never[] => {
+    if (reasonOf(error).startsWith(code)) return [];
+    throw error;
+  };
+
+const nothing = (_: RedisReply): Out => ({});
+
+export const redisStreams: RedisCommands<In, Out> = {
+  operations: { push: "XADD", take: "XREADGROUP", ack: "XACK" },
+  waitMs,
+  async perform(call, key, input) {
+    if (input.op === "push") return call("XADD", key, "*", "item", String(input.item)).then(nothing);
+    if (input.op === "ack") return call("XACK", key, GROUP, input.id).then(nothing);
+    if (input.op === "create")
+      return call("XGROUP", "CREATE", key, GROUP, "0", "MKSTREAM").catch(orNothing("BUSYGROUP")).then(nothing);
+    if (input.op === "take") {
+      const taken = await readGroup(call, key, ">", "COUNT", "1", "BLOCK", String(BLOCK_MS));
+      return { items: taken.map(({ item }) => item), ...(taken[0] && { id: taken[0].id }) };
+    }
+    // The first read makes all that is left pending. A stream that has lost its group has nothing left to deliver.
+    const pending = await readGroup(call, key, ">")
+      .then(() => readGroup(call, key, "0"))
+      .catch(orNothing("NOGROUP"));
+    return { items: pending.map(({ item }) => item) };
+  },
+};

@@ -1,0 +1,103 @@
+/** Two clients write, and two watch. Each watch resumes after the last one's revision, at the next member. */
+import type { Change, WatchInput as In, WatchOutput as Out, WatchEvent } from "../../anomalies/watch.ts";
+import type { Round, RoundPlan, Script } from "../../client-workload.ts";
+import { DrillError } from "../../errors.ts";
+import type { EtcdChannel } from "../etcd.ts";
+import { fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
+import { type EtcdCommands, numberIn } from "./client.ts";
+import { KV, put, revisionOf, txn } from "./etcd-requests.ts";
+
+const NAMES = ["x", "y", "z"];
+/** One watcher resumes often. The other stays, and so is there when its member loses the leader or catches up. */
+const EVENT_COUNTS = [4, 40];
+const WATCH_MS = 10_000;
+const REPLAY_SHARE = 0.1;
+const DELETE_SHARE = 0.2;
+const COMPACTED = "the revision is compacted";
+
+export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
+  /** Where replays begin. */
+  let first: number | undefined;
+  const putOf = (names: readonly string[]): In => ({ op: "put", changes: names.map((name) => [name, value()]) });
+  /** Returns the revision of a new write. */
+  function* mark(): Script<In, Out, number> {
+    for (;;) {
+      const outcome = yield putOf(["mark"]);
+      if (outcome.kind === "done") return outcome.output[0]?.[0] ?? 0;
+    }
+  }
+  /** Returns the revision to resume from; undefined if the service no longer has it. */
+  function* watch(from: number, end: { count: number } | { until: number }): Script<In, Out, number | undefined> {
+    const outcome = yield { op: "watch", from, ...end };
+    if (outcome.kind !== "done") return outcome.reason === COMPACTED ? undefined : from;
+    return Math.max(from, ...outcome.output.map(([revision]) => revision + 1));
+  }
+  function* writer(): Script<In, Out> {
+    for (;;) {
+      const names = NAMES.slice(random.int(NAMES.length)).slice(0, 1 + random.int(2));
+      yield random.chance(DELETE_SHARE) ? { op: "delete", changes: [[random.pick(NAMES), null]] } : putOf(names);
+    }
+  }
+  function* watcher(count: number): Script<In, Out> {
+    for (;;) {
+      let from: number | undefined = yield* mark();
+      first ??= from;
+      while (from !== undefined) from = yield* watch(random.chance(REPLAY_SHARE) ? (first ?? from) : from, { count });
+      first = undefined;
+    }
+  }
+  function* finish(): Script<In, Out> {
+    const until = yield* mark();
+    for (let from = first; from !== undefined && from <= until; ) from = yield* watch(from, { until });
+  }
+  return { clients: [writer(), writer(), ...EVENT_COUNTS.map(watcher)], finish: finish() };
+}
+
+/** An Event has its type (1), of which 1 is a deletion, and the KeyValue (2). */
+function eventOf(key: string, event: Buffer): WatchEvent {
+  const pair = fieldOf(event, 2);
+  const value = numberOf(event, 1) === 1 ? null : numberIn(textOf(pair, KV.value));
+  return [numberOf(pair, KV.modRevision), textOf(pair, KV.key).replace(`${key}:`, ""), value];
+}
+
+/** What a watch has delivered counts also if it then breaks. Only whole replies are taken, and so whole revisions. */
+async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "watch" }, signal: AbortSignal) {
+  const { from, count = Infinity, until = Infinity } = input;
+  const events: WatchEvent[] = [];
+  try {
+    for await (const reply of etcd.stream("Watch/Watch", { 1: { 1: `${key}:`, 2: `${key};`, 3: from } }, signal)) {
+      // A WatchResponse has canceled (4), compact_revision (5), cancel_reason (6) and events (11).
+      if (numberOf(reply, 5) > 0) throw new DrillError("not-settled", COMPACTED);
+      if (numberOf(reply, 4) === 1) throw new DrillError("not-settled", `the watch was canceled: ${textOf(reply, 6)}`);
+      events.push(...fieldsOf(reply, 11).map((event) => eventOf(key, event)));
+      if (events.length >= count || (events.at(-1)?.[0] ?? 0) >= until) return events;
+    }
+    throw new DrillError("not-settled", "the watch ended");
+  } catch (error) {
+    if (events.length > 0) return events;
+    throw signal.aborted ? new DrillError("not-settled", "the watch delivered nothing") : error;
+  }
+}
+
+/** Returns the revision of the changes; undefined if there was nothing to delete. */
+async function write(etcd: EtcdChannel, key: string, changes: readonly Change[]): Promise<number | undefined> {
+  const [[name, value]] = changes as [Change];
+  if (changes.length > 1) {
+    const puts = changes.map(([each, itsValue]) => put(`${key}:${each}`, String(itsValue)));
+    return (await txn(etcd, puts)).revision;
+  }
+  if (value !== null) return revisionOf(await etcd.call("KV/Put", { 1: `${key}:${name}`, 2: String(value) }));
+  const reply = await etcd.call("KV/DeleteRange", { 1: `${key}:${name}` });
+  return numberOf(reply, 2) > 0 ? revisionOf(reply) : undefined;
+}
+
+export const etcdWatches: EtcdCommands<In, Out> = {
+  operations: { watch: "Watch", put: "Put", delete: "DeleteRange" },
+  waitMs: ({ op }) => (op === "watch" ? WATCH_MS : 0),
+  movesOnAfter: ({ op }) => op === "watch",
+  async perform(etcd, key, input, signal) {
+    if (input.op === "watch") return watchEvents(etcd, key, input, signal);
+    const revision = await write(etcd, key, input.changes);
+    return revision === undefined ? [] : input.changes.map((change): WatchEvent => [revision, ...change]);
+  },
+};

@@ -1,0 +1,141 @@
+/** The workloads of each protocol. A row has a generator, the commands that its clients send, and a checker. */
+import { checkIncrements } from "../../anomalies/increments.ts";
+import { checkLocks } from "../../anomalies/locks.ts";
+import { checkQueue } from "../../anomalies/queue.ts";
+import { checkTransactions } from "../../anomalies/transactions.ts";
+import { checkWatches } from "../../anomalies/watch.ts";
+import type { DrillWorkload, WorkloadInput } from "../../client-workload.ts";
+import { DrillError } from "../../errors.ts";
+import type { Access } from "../../plugin.ts";
+import { reasonOf } from "../../wait.ts";
+import type { ServiceWorkload } from "../client.ts";
+import { type Commands, type Endpoint, type RedisCall, workloadClient } from "./client.ts";
+import { etcdCounters, planCounters, redisCounters } from "./counters.ts";
+import { type EtcdOptions, etcdEndpoint, moduleEndpoint } from "./endpoints.ts";
+import { etcdLocks, planLocks, redisLocks } from "./locks.ts";
+import { planQueue, redisLists, redisStreams } from "./queues.ts";
+import { etcdTransactions, planTransactions, redisTransactions } from "./transactions.ts";
+import { etcdWatches, planWatches } from "./watches.ts";
+
+type Workloads = Readonly<Record<string, DrillWorkload>>;
+
+/** Returns the function that makes a row for this endpoint. */
+const rowsAt =
+  <Channel>(endpoint: Endpoint<Channel>) =>
+  <In extends WorkloadInput, Out>(
+    commands: Commands<Channel, In, Out>,
+    rest: Omit<DrillWorkload<In, Out>, "operations" | "connect">,
+  ): DrillWorkload => {
+    const workload: DrillWorkload<In, Out> = {
+      ...rest,
+      operations: commands.operations,
+      connect: (access, number) => workloadClient(endpoint, commands, access, number),
+    };
+    return workload as unknown as DrillWorkload;
+  };
+
+export interface Promises {
+  /** Set if no read need be current. Only transactions are then checked, and not against real time. */
+  readonly mayBeStale?: boolean;
+}
+
+const STALE = 'it needs current reads, and "consistentReads" is "none"';
+
+function ifCurrent({ mayBeStale }: Promises, workloads: Workloads): Workloads {
+  if (!mayBeStale) return workloads;
+  const leftOut = ({ operations }: DrillWorkload) =>
+    Object.fromEntries(Object.keys(operations).map((op) => [op, STALE]));
+  return Object.fromEntries(
+    Object.entries(workloads).map(([name, workload]) => [name, { ...workload, leftOut: leftOut(workload) }]),
+  );
+}
+
+export interface RedisOptions extends Promises, Endpoint<RedisCall> {
+  /** Whether keys expire on time although one member's clock is wrong. Default: no. */
+  toleratesWrongClock?(access: Access): boolean;
+}
+
+/** A key expires at a time of day, by the clock of whichever member leads then. */
+const REDIS_SKEW_MS = 2000;
+/** These errors will come again. A script that fails, or runs out of memory, may also have done a part of its work. */
+const REJECTED =
+  /^(NOPERM|OOM|CROSSSLOT|ERR .*(unknown|unsupported|not supported|not allowed|disabled|syntax|script))/i;
+const TRANSIENT = /READONLY|NOREPLICAS|MISCONF|LOADING/;
+
+const namingRejections =
+  (call: RedisCall): RedisCall =>
+  (...words) =>
+    call(...words).catch((cause: unknown) => {
+      const reason = reasonOf(cause);
+      if (!REJECTED.test(reason) || TRANSIENT.test(reason)) throw cause;
+      throw new DrillError("impossible", `${words[0]} is refused: ${reason.split(", with args")[0]}`);
+    });
+
+/** The workloads for a service that speaks Redis' protocol. */
+export function redisWorkloads(options: RedisOptions): Workloads {
+  const row = rowsAt<RedisCall>({
+    ...options,
+    open: (access, dial) =>
+      options.open(access, dial).then((link) => ({ ...link, channel: namingRejections(link.channel) })),
+  });
+  return {
+    transactions: row(redisTransactions, {
+      optional: ["multi", "watch", "script"],
+      plan: planTransactions,
+      check: (history) => checkTransactions(history, { isStrict: !options.mayBeStale }),
+    }),
+    ...ifCurrent(options, {
+      counters: row(redisCounters, { plan: planCounters, check: checkIncrements }),
+      lists: row(redisLists, {
+        plan: (round) => planQueue(round, "list"),
+        check: (history) => checkQueue(history, "list"),
+      }),
+      streams: row(redisStreams, {
+        plan: (round) => planQueue(round, "stream"),
+        check: (history) => checkQueue(history, "stream"),
+      }),
+      locks: row(redisLocks, {
+        optional: ["renew", "release"],
+        needsClocks: (access) => !options.toleratesWrongClock?.(access),
+        plan: planLocks,
+        check: (history) => checkLocks(history, { skewMs: REDIS_SKEW_MS }),
+      }),
+    }),
+  };
+}
+
+export interface EtcdWorkloadOptions extends Promises, EtcdOptions {
+  /** Set if a renewal of a lease holds through a failover. In etcd it does not: only the leader learns of it. */
+  readonly replicatesRenewals?: boolean;
+}
+
+/** The workloads for a service that speaks etcd's protocol. Its leases must not depend on the time of day. */
+export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
+  const row = rowsAt(etcdEndpoint(options));
+  return {
+    transactions: row(etcdTransactions, {
+      plan: planTransactions,
+      check: (history) => checkTransactions(history, { isStrict: !options.mayBeStale }),
+    }),
+    ...ifCurrent(options, {
+      counters: row(etcdCounters, { plan: planCounters, check: checkIncrements }),
+      locks: row(etcdLocks, {
+        optional: ["renew", "release"],
+        leftOut: options.replicatesRenewals ? {} : { renew: "etcd does not replicate renewals" },
+        plan: planLocks,
+        check: (history) => checkLocks(history),
+      }),
+      watches: row(etcdWatches, { plan: planWatches, check: checkWatches }),
+    }),
+  };
+}
+
+/** Throws `bad-plan` if one lacks a part. */
+export function moduleWorkloads(given: Readonly<Record<string, ServiceWorkload>> = {}): Workloads {
+  const entries = Object.entries(given).map(([name, workload]) => {
+    const missing = (["operations", "plan", "perform", "check"] as const).find((part) => !workload?.[part]);
+    if (missing) throw new DrillError("bad-plan", `The module's workload ${name} must have ${missing}.`);
+    return [name, rowsAt(moduleEndpoint)(workload, workload)];
+  });
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,310 @@
+/** Runs a drill's workloads round after round, records what their clients saw, and has each round checked. */
+import { setTimeout as delay } from "node:timers/promises";
+import { Random } from "@coracle/sim";
+import { type Anomaly, READER, rankAnomalies, type WorkloadOperation } from "./anomalies/anomaly.ts";
+import { isAnswered } from "./anomalies/order.ts";
+import { briefText } from "./anomalies/words.ts";
+import type { DrillWorkload, RoundPlan, Script, WorkloadInput } from "./client-workload.ts";
+import type { DrillContext } from "./context.ts";
+import { DrillError } from "./errors.ts";
+import type { Members } from "./members.ts";
+import type { Access, DrillPlugin, Member } from "./plugin.ts";
+import { reasonOf } from "./wait.ts";
+import type { OperationCoverage, WorkloadReport } from "./workload-report.ts";
+
+/** All clients of a workload send at the same ticks, so that a light load still has conflicts. */
+const TICK_MS = 400;
+const JITTER_MS = 5;
+/** It bounds a history, and with it the memory, the sizes of values, and the time of a check. */
+const ROUND_MS = 30_000;
+const FINISH_TICK_MS = 150;
+const FINISH_TIMEOUT_MS = 30_000;
+const CLEAN_UP_TRIES = 2;
+const MAX_REASON_LENGTH = 160;
+
+const NOT_CHOSEN = "to run them, add --workload all";
+const CLOCK_FAULT = "the service relies on its clocks, and a fault changed one";
+
+export interface WorkloadRunOptions {
+  readonly workloads: Readonly<Record<string, DrillWorkload>>;
+  /** The names of those that run. */
+  readonly chosen: readonly string[];
+  readonly access: Access;
+  readonly prefix: string;
+  readonly seed: number;
+  /** The drill's monotonic clock, in milliseconds. */
+  now(): number;
+  /** Whether a fault has begun to change a member's wall clock. */
+  hasChangedClock(): boolean;
+  /** Ends the rounds without their final reads. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface WorkloadRun {
+  /** Whether an anomaly is proven, however the operations under way end. */
+  hasAnomaly(): boolean;
+  /** Ends the current rounds. A service that has not recovered is not asked for their final state. Never rejects. */
+  stop(options?: { readonly hasRecovered: boolean }): Promise<void>;
+  /** Call this after `stop`. There is no verdict if a workload's own code has thrown. */
+  facts(): { readonly workloads: WorkloadReport[]; readonly noVerdict?: string };
+}
+
+/** Resolves `all` and `none`. Throws `bad-plan` for a name that the plug-in does not have. */
+export function chooseWorkloads({ workloads = {} }: Pick<DrillPlugin, "workloads">, names: readonly string[]) {
+  const known = Object.keys(workloads);
+  const unknown = names.find((name) => ![...known, "all", "none"].includes(name));
+  if (unknown === undefined) return known.filter((name) => names.includes(name) || names.includes("all"));
+  throw new DrillError("bad-plan", `There is no workload ${unknown}. This system has: ${known.join(", ") || "none"}.`);
+}
+
+/** The members at another port than the drill's. A pod that does not declare it is left out. */
+export function accessAt(context: DrillContext, members: Members, port: number | undefined): Access {
+  if (port === undefined) return members;
+  const moved = (member: Member): Member[] => {
+    const { spec, status } = members.pod(member.name) ?? {};
+    const isDeclared = spec?.containers.some(({ ports }) => ports?.some((each) => each.containerPort === port));
+    const address = isDeclared && status?.podIP;
+    return address ? [{ ...member, ...context.reach({ name: member.name, address }, port) }] : [];
+  };
+  // Not a copy: the drill goes on updating what it knows of the members.
+  return Object.assign(Object.create(members), { members: () => members.members().flatMap(moved) });
+}
+
+export function startWorkloads(options: WorkloadRunOptions): WorkloadRun {
+  const random = new Random(options.seed);
+  const runners = Object.entries(options.workloads).map(
+    ([name, workload]) => new Runner(name, workload, options, random.fork()),
+  );
+  const running = Promise.all(runners.map((runner) => runner.run()));
+  return {
+    hasAnomaly: () => runners.some((runner) => runner.hasAnomaly()),
+    async stop({ hasRecovered } = { hasRecovered: true }) {
+      for (const runner of runners) runner.stop(hasRecovered);
+      await running;
+    },
+    facts() {
+      const noVerdict = runners.find(({ failure }) => failure !== undefined)?.failure;
+      return { workloads: runners.map((runner) => runner.report()), ...(noVerdict !== undefined && { noVerdict }) };
+    },
+  };
+}
+
+type Operation = WorkloadOperation<WorkloadInput>;
+
+interface RoundState {
+  readonly key: string;
+  readonly history: Operation[];
+  readonly end: AbortController;
+  /** Set if the service has rejected a command, of which it may have done a part. */
+  isVoid: boolean;
+  /** What a check has found before the round's end. */
+  anomalies: readonly Anomaly[];
+}
+
+/** One workload. */
+class Runner {
+  /** Why the workload's own code could not go on. */
+  failure: string | undefined;
+  readonly #name: string;
+  readonly #workload: DrillWorkload;
+  readonly #options: WorkloadRunOptions;
+  readonly #random: Random;
+  readonly #anomalies = new Map<string, Anomaly>();
+  /** These three go by the operation's `op`. */
+  readonly #checked = new Map<string, number>();
+  readonly #leftOut: Map<string, string>;
+  readonly #lastFailures = new Map<string, string>();
+  #round: RoundState | undefined;
+  #clientCount = 0;
+  #needsClocks = false;
+  #isStopping = false;
+  #mayFinish = true;
+
+  constructor(name: string, workload: DrillWorkload, options: WorkloadRunOptions, random: Random) {
+    this.#name = name;
+    this.#workload = workload;
+    this.#options = options;
+    this.#random = random;
+    this.#leftOut = new Map(Object.entries(workload.leftOut ?? {}));
+  }
+
+  /** Never rejects: that would end the process with a fault still in force. */
+  async run(): Promise<void> {
+    try {
+      this.#needsClocks = this.#workload.needsClocks?.(this.#options.access) ?? false;
+      for (let n = 0; !this.#isStopping && this.#whyEnded() === undefined; n++) await this.#runRound(n);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  stop(mayFinish: boolean): void {
+    [this.#isStopping, this.#mayFinish] = [true, mayFinish];
+    this.#round?.end.abort();
+  }
+
+  hasAnomaly(): boolean {
+    if (this.#round) this.#check(this.#round);
+    return this.#anomalies.size > 0 || (this.#round?.anomalies.length ?? 0) > 0;
+  }
+
+  report(): WorkloadReport {
+    const operations = Object.entries(this.#workload.operations ?? {}).map(([op, name]): OperationCoverage => {
+      const checked = this.#checked.get(op) ?? 0;
+      return checked > 0 ? { name, checked } : { name, checked, reason: this.#whyUnchecked(op) };
+    });
+    const isChosen = this.#options.chosen.includes(this.#name);
+    return { name: this.#name, isChosen, operations, anomalies: [...this.#anomalies.values()] };
+  }
+
+  #whyUnchecked(op: string): string {
+    const failure = this.#lastFailures.get(op) ?? (this.#checked.size === 0 && [...this.#lastFailures.values()][0]);
+    const reason =
+      this.#whyEnded() ??
+      this.#leftOut.get(op) ??
+      (failure ? `the last attempt failed: ${failure}` : "none was sent in a round that was read back");
+    return reason.slice(0, MAX_REASON_LENGTH).replace(/[.\s]+$/, "");
+  }
+
+  /** Why no further round begins. */
+  #whyEnded(): string | undefined {
+    if (!this.#options.chosen.includes(this.#name)) return NOT_CHOSEN;
+    if (this.failure !== undefined) return "the workload failed";
+    if (this.#isClockWrong()) return CLOCK_FAULT;
+    const { optional = [], operations } = this.#workload;
+    const needed = [...this.#leftOut].find(([op]) => !optional.includes(op));
+    const isEmpty = Object.keys(operations ?? {}).every((op) => this.#leftOut.has(op));
+    return needed?.[1] ?? (isEmpty ? ([...this.#leftOut.values()][0] ?? "it has no operations") : undefined);
+  }
+
+  #isClockWrong(): boolean {
+    return this.#needsClocks && this.#options.hasChangedClock();
+  }
+
+  #fail(error: unknown): void {
+    this.failure ??= `The workload ${this.#name} failed, which says nothing about the service: ${reasonOf(error)}`;
+    this.stop(false);
+  }
+
+  async #runRound(number: number): Promise<void> {
+    // The braces are a hash tag: in a store with shards, a round's keys are together.
+    const key = `${this.#options.prefix}:{${this.#name}-${number}}`;
+    const round: RoundState = { key, history: [], end: new AbortController(), isVoid: false, anomalies: [] };
+    const operations = Object.keys(this.#workload.operations).filter((op) => !this.#leftOut.has(op));
+    let values = 0;
+    const plan = this.#workload.plan({ random: this.#random, operations, value: () => ++values });
+    this.#round = round;
+    const timer = setTimeout(() => round.end.abort(), ROUND_MS);
+    await Promise.all(plan.clients.map((script, n) => this.#runClient(round, script, n)));
+    clearTimeout(timer);
+    // Its clients have nothing to do.
+    if (round.history.length === 0) return this.stop(false);
+    const isFinished = await this.#finish(round, plan);
+    if (round.history.some(({ isRefused }) => !isRefused)) await this.#cleanUp(round, plan);
+    this.#round = undefined;
+    if (this.#check(round) && isFinished)
+      for (const { input } of round.history.filter(isAnswered))
+        this.#checked.set(input.op, (this.#checked.get(input.op) ?? 0) + 1);
+    for (const anomaly of round.anomalies) {
+      const first = this.#anomalies.get(anomaly.kind);
+      this.#anomalies.set(anomaly.kind, first ? { ...first, count: first.count + anomaly.count } : anomaly);
+    }
+  }
+
+  async #runClient(round: RoundState, script: Script<WorkloadInput, unknown>, number: number): Promise<void> {
+    const { signal } = round.end;
+    const awaitTick = async (): Promise<boolean> => {
+      const waitMs = TICK_MS - (this.#options.now() % TICK_MS) + JITTER_MS * this.#random.next();
+      await delay(waitMs, undefined, { signal }).catch(() => {});
+      return !signal.aborted;
+    };
+    await this.#follow(round, script, `c${number}`, awaitTick, signal).catch((error) => this.#fail(error));
+  }
+
+  /** Resolves with whether the final state was read. */
+  async #finish(round: RoundState, { finish }: RoundPlan<WorkloadInput, unknown>): Promise<boolean> {
+    if (!finish || !round.history.some(isAnswered)) return true;
+    const deadline = this.#options.now() + FINISH_TIMEOUT_MS;
+    const awaitTick = async (): Promise<boolean> => {
+      await delay(FINISH_TICK_MS);
+      const isInVain = round.isVoid || this.#isClockWrong() || this.#options.signal?.aborted;
+      return this.#mayFinish && !isInVain && this.#options.now() < deadline;
+    };
+    return this.#follow(round, finish, READER, awaitTick, new AbortController().signal);
+  }
+
+  async #cleanUp({ key }: RoundState, { cleanUp = [] }: RoundPlan<WorkloadInput, unknown>): Promise<void> {
+    const client = this.#workload.connect(this.#options.access, this.#clientCount++);
+    const { signal } = new AbortController();
+    try {
+      for (const input of cleanUp)
+        for (let left = CLEAN_UP_TRIES; (await client.perform(key, input, signal)).kind !== "done"; )
+          if (--left === 0) return;
+    } finally {
+      client.close();
+    }
+  }
+
+  /** Performs a script's operations, one at each tick. Resolves with whether the script came to its end. */
+  async #follow(
+    round: RoundState,
+    script: Script<WorkloadInput, unknown>,
+    id: string,
+    awaitTick: () => Promise<boolean>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { key, history } = round;
+    const client = this.#workload.connect(this.#options.access, this.#clientCount++);
+    try {
+      let step = script.next();
+      while (!step.done && (await awaitTick())) {
+        const input = step.value;
+        const calledAt = this.#options.now();
+        const operation = { client: id, key, input, calledAt, returnedAt: Infinity, output: undefined };
+        history.push(operation);
+        const outcome = await client.perform(key, input, signal);
+        if (outcome.kind === "unsupported") return this.#leaveOut(round, input.op, outcome.reason);
+        if (outcome.kind !== "done") this.#lastFailures.set(input.op, outcome.reason);
+        const answer = outcome.kind === "done" && { returnedAt: this.#options.now(), output: outcome.output };
+        Object.assign(operation, answer, { member: outcome.member }, outcome.kind === "refused" && { isRefused: true });
+        step = script.next(outcome);
+      }
+      return step.done === true;
+    } finally {
+      client.close();
+    }
+  }
+
+  #leaveOut(round: RoundState, op: string, reason: string): false {
+    this.#leftOut.set(op, reason);
+    round.isVoid = true;
+    round.end.abort();
+    return false;
+  }
+
+  /** Returns whether the round could be checked. */
+  #check(round: RoundState): boolean {
+    if (round.isVoid || this.#isClockWrong()) return false;
+    try {
+      const found = rankAnomalies(this.#workload.check(round.history));
+      if (found.length > 0) round.anomalies = found.map((anomaly) => this.#withWords(anomaly));
+      return true;
+    } catch (error) {
+      this.#fail(error);
+      return false;
+    }
+  }
+
+  #withWords(anomaly: Anomaly): Anomaly {
+    const operations = (anomaly.operations as readonly Operation[]).map((operation) => {
+      const { op, ...rest } = operation.input;
+      const request = `${this.#workload.operations[op] ?? op} ${briefText(rest)}`.trim();
+      const failure = operation.isRefused ? "refused" : "not acknowledged";
+      return {
+        ...operation,
+        words: { request, answer: isAnswered(operation) ? briefText(operation.output) : failure },
+      };
+    });
+    return { ...anomaly, workload: this.#name, operations };
+  }
+}

@@ -1,0 +1,209 @@
+/** The workloads against a real Redis and a real etcd, and what the report says of them. */
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { freePorts, program, until } from "@coracle/testing";
+import { describe, expect, it } from "vitest";
+import { junitOf, pageOf, serviceDrill, summaryOf, verdictOf } from "../src/index.ts";
+import { concludeReport } from "../src/report.ts";
+import { chooseWorkloads, startWorkloads } from "../src/workload-run.ts";
+
+const SERVERS = {
+  redis: { name: "redis-server", ready: /Ready to accept/, argsOf: (port) => ["--bind", "127.0.0.1", "--port", port] },
+  etcd: {
+    name: "etcd",
+    ready: /serving (insecure client requests|client traffic)/,
+    argsOf: (port, peerPort) => [
+      `--listen-client-urls=http://127.0.0.1:${port}`,
+      `--advertise-client-urls=http://127.0.0.1:${port}`,
+      `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
+    ],
+  },
+};
+
+/** Resolves with the port once the server itself says that it listens there. */
+async function serve(onTestFinished, protocol: keyof typeof SERVERS, ...args: string[]): Promise<number> {
+  const { name, ready, argsOf } = SERVERS[protocol];
+  const [ports, cwd] = [await freePorts(2), await mkdtemp(join(tmpdir(), "workloads-"))];
+  const server = spawn(name, [...argsOf(...ports.map(String)), ...args], { cwd });
+  const closed = once(server, "close");
+  onTestFinished(async () => {
+    server.kill("SIGKILL");
+    await closed;
+    await rm(cwd, { recursive: true });
+  });
+  let log = "";
+  for (const stream of [server.stdout, server.stderr]) stream.on("data", (chunk) => (log += chunk));
+  await until(() => ready.test(log), `${name} to listen`);
+  return ports[0];
+}
+
+/** `answered` has each operation that got an answer, as "WORKLOAD OP". */
+function start(client, port: number | undefined, names = ["all"], hasChangedClock = () => false) {
+  const plugin = serviceDrill({ client, port: 1, container: "a", leader: { label: "leads" } });
+  const answered = new Set<string>();
+  const failed = new Set<string>();
+  const observed = Object.entries(plugin.workloads).map(([name, workload]) => {
+    const connect = (...args) => {
+      const { perform, close } = workload.connect(...args);
+      const noting = async (key, input, signal) => {
+        const outcome = await perform(key, input, signal);
+        (outcome.kind === "done" ? answered : failed).add(`${name} ${input.op}`);
+        return outcome;
+      };
+      return { perform: noting, close };
+    };
+    return [name, { ...workload, connect }];
+  });
+  const members = port === undefined ? [] : [{ name: "a-0", host: "127.0.0.1", port }];
+  const run = startWorkloads({
+    workloads: Object.fromEntries(observed),
+    chosen: chooseWorkloads(plugin, names),
+    access: { members: () => members, leader: () => "a-0", secret: async () => undefined },
+    prefix: "drill:test",
+    seed: 1,
+    now: () => performance.now(),
+    hasChangedClock,
+  });
+  const reportAfter = async (operations: string[], seen = answered) => {
+    await until(() => operations.every((each) => seen.has(each)), operations.join(", "), 60_000).finally(run.stop);
+    return reportOf(run.facts());
+  };
+  return { run, answered, failed, reportAfter };
+}
+
+const reportOf = (facts) =>
+  concludeReport({
+    ...{ system: "a", cluster: "test", startedAt: "2027-01-01T00:00:00Z", durationMs: 1, seed: 1, clients: 1, mix: {} },
+    ...{ faults: [], skipped: [], downtime: [], lost: [], unread: [], badHistory: [], slices: [] },
+    operations: { reads: 0, writes: 1, refused: 0, unknown: 0 },
+    isLinearizable: true,
+    ...facts,
+  });
+
+const lineOf = (report, title: string) => new RegExp(`^${title} +(.*)`, "m").exec(summaryOf(report))?.[1];
+const redisCli = (port: number, ...words: string[]) =>
+  String(execFileSync("redis-cli", ["-p", String(port), ...words]));
+
+describe.runIf(program("redis-server") && program("redis-cli")).concurrent("Redis", { timeout: 90_000 }, () => {
+  it("passes with every operation covered, and keeps no lock", async ({ onTestFinished }) => {
+    const port = await serve(onTestFinished, "redis");
+    const ways = ["multi", "watch", "script"].map((op) => `transactions ${op}`);
+    const report = await start("redis", port).reportAfter([...ways, "lists take", "streams ack", "locks renew"]);
+    expect(report.broken).toEqual([]);
+    expect(lineOf(report, "Covered")).toBe(
+      "reads and writes of single keys; transactions (MULTI, WATCH, EVAL, LRANGE); counters (INCR); lists (RPUSH, BLPOP); streams (XADD, XREADGROUP, XACK); locks (SET NX PX, GET, PEXPIRE, DEL)",
+    );
+    expect(lineOf(report, "Not covered")).toBe("any other operation");
+    expect(redisCli(port, "KEYS", "*")).toMatch(/^(drill:test:\{(?!locks).*\n)+$/);
+  });
+
+  it("is not sent commands that it refuses, and the report names them", async ({ onTestFinished }) => {
+    const hidden = ["EVAL", "XGROUP"].flatMap((command) => ["--rename-command", command, ""]);
+    const port = await serve(
+      onTestFinished,
+      "redis",
+      ...hidden,
+      "--maxmemory-policy",
+      "volatile-lru",
+      "--maxmemory",
+      "1g",
+    );
+    const { answered, failed, reportAfter } = start("redis", port, ["transactions", "streams", "locks"]);
+    await until(() => ["transactions script", "streams create", "locks acquire"].every((op) => failed.has(op)));
+    await until(() => redisCli(port, "KEYS", "*transactions-1*").includes("drill"));
+    answered.clear();
+    const report = await reportAfter(["transactions multi", "transactions watch"]);
+    expect(lineOf(report, "Covered")).toBe("reads and writes of single keys; transactions (MULTI, WATCH, LRANGE)");
+    expect(lineOf(report, "Not covered")).toMatch(
+      /^EVAL in transactions \(EVAL is refused: .*; counters, lists \(to run/,
+    );
+    expect(verdictOf(report)).toMatch(
+      /held.* Not checked: streams \(XGROUP is refused: .*; locks \(the service may evict/,
+    );
+    expect(junitOf(report)).toMatch(/name="EVAL in transactions".*<skipped message="EVAL is refused/);
+  });
+
+  it("fails if it forgets its data, and every form of the report has the evidence", async ({ onTestFinished }) => {
+    const port = await serve(onTestFinished, "redis");
+    const { run, reportAfter } = start("redis", port, ["locks"]);
+    await until(() => redisCli(port, "DEL", "drill:test:{locks-0}:long") === "1\n");
+    await until(run.hasAnomaly);
+    const report = await reportAfter([]);
+    expect(report.anomalies.at(-1)).toMatchObject({ kind: "early-expiry", workload: "locks" });
+    expect(verdictOf(report)).toMatch(/^BROKEN: The workload locks found: .*early expiry\.$/);
+    for (const text of [summaryOf(report), pageOf(report), junitOf(report)])
+      expect(text).toMatch(/early expiry in locks.*SET NX PX lock:long,holder:\d+,ttlMs:45000/s);
+  });
+
+  it("is not blamed for a lock that ends after a fault has changed its clock", async ({ onTestFinished }) => {
+    const port = await serve(onTestFinished, "redis");
+    let hasChangedClock = false;
+    const { run, reportAfter } = start("redis", port, ["locks"], () => hasChangedClock);
+    await until(() => redisCli(port, "EXISTS", "drill:test:{locks-0}:long") === "1\n");
+    hasChangedClock = true;
+    redisCli(port, "FLUSHALL");
+    await until(() => redisCli(port, "EXISTS", "drill:test:{locks-0}:long") === "1\n");
+    expect(run.hasAnomaly()).toBe(false);
+    expect(verdictOf(await reportAfter([]))).toContain("Not checked: locks (the service relies on its clocks");
+  });
+});
+
+it.runIf(program("etcd") && program("etcdctl")).concurrent(
+  "etcd passes with all but renewals covered, and keeps no lease",
+  async ({ onTestFinished }) => {
+    const port = await serve(onTestFinished, "etcd");
+    const report = await start("etcd", port).reportAfter(["watches watch", "watches delete", "locks release"]);
+    expect(report.broken).toEqual([]);
+    expect(lineOf(report, "Covered")).toBe(
+      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke); watches (Watch, Put, DeleteRange)",
+    );
+    expect(lineOf(report, "Not covered")).toContain("LeaseKeepAlive in locks (etcd does not replicate renewals)");
+    const leases = execFileSync("etcdctl", [`--endpoints=127.0.0.1:${port}`, "lease", "list"]);
+    expect(String(leases)).toBe("found 0 leases\n");
+  },
+  90_000,
+);
+
+it("the verdict says that workloads without a member to ask have checked nothing", async () => {
+  const { failed, reportAfter } = start("etcd", undefined);
+  const report = await reportAfter(["transactions txn", "counters add", "locks inspect", "watches put"], failed);
+  expect(verdictOf(report)).toContain(
+    "Not checked: transactions, counters, locks, watches (the last attempt failed: no member has the port).",
+  );
+});
+
+describe("a module's workload", () => {
+  const moduleWith = (check) => {
+    function* client() {
+      for (;;) yield { op: "ping" };
+    }
+    const pings = {
+      operations: { ping: "PING" },
+      plan: () => ({ clients: [client()] }),
+      perform: async () => 7,
+      check,
+    };
+    return { read: async () => null, write: async () => {}, workloads: { pings } };
+  };
+
+  it("names anomalies of its own", async () => {
+    const client = moduleWith((history) => [{ kind: "wrong-pong", sentence: "It is wrong.", operations: history }]);
+    const report = await start(client, 1).reportAfter(["pings ping"]);
+    expect(summaryOf(report)).toMatch(/^ANOMALY {2}wrong pong in pings: It is wrong\..* PING +7 /s);
+  });
+
+  it("leaves the drill without a verdict if it throws", async () => {
+    const client = moduleWith(() => JSON.parse(""));
+    const report = await start(client, 1).reportAfter(["pings ping"]);
+    expect(verdictOf(report)).toMatch(/^No verdict. The workload pings failed, which says nothing about the service/);
+  });
+
+  it("is the only one that --workload can name", () => {
+    expect(() => start(moduleWith(String), 1, ["locks"])).toThrow(
+      "There is no workload locks. This system has: pings.",
+    );
+  });
+});
