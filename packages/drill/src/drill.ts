@@ -123,7 +123,9 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       seed: options.seed,
       now: () => recorder.now(),
       hasChangedClock: () =>
-        [...(earlier?.faults ?? []), ...run.reportsWithCurrent().map(({ fault }) => fault)].some((name) => name.includes("clock")),
+        [...(earlier?.faults ?? []), ...run.reportsWithCurrent().map(({ fault }) => fault)].some((name) =>
+          name.includes("clock"),
+        ),
     });
     const hasAnomaly = (): boolean => running.hasAnomaly() || workloads.hasAnomaly();
     const endProgress = followProgress(options.progress, recorder, run, terms);

@@ -42,11 +42,17 @@ it.runIf(program("openssl") !== undefined)(
     // On a busy machine, an answer may take longer than the drill waits.
     await expect.poll(() => perform({ op: "get" })).toEqual({ kind: "done", output: "1", member: "w-0" });
     await expect.poll(() => drill.unsettled(access, 1)).toBeUndefined();
+    const port = Number(group.members[0]?.etcdAddress.split(":")[1]);
+    const workload = drill.workloads.counters.connect({ ...access, members: () => [{ ...found, port }] }, 0);
+    const readCounter = () => workload.perform("a", { op: "get", counter: 0 }, new AbortController().signal);
+    await expect.poll(readCounter, { timeout: 30_000 }).toEqual({ kind: "done", output: 0, member: "w-0" });
     await group.members[0]?.kill("SIGKILL");
     await member();
     await expect
       .poll(() => perform({ op: "get" }), { timeout: 30_000 })
       .toEqual({ kind: "done", output: "1", member: "w-0" });
+    await expect.poll(readCounter, { timeout: 30_000 }).toMatchObject({ kind: "done" });
+    workload.close();
   },
   90_000,
 );

@@ -131,14 +131,12 @@ function dependenciesOf({ name, writers, reads, longest }: List, committed: Read
       .filter(({ to }) => to !== from);
   const writeEdges = order.flatMap((value, n) => edgesTo(after(n + 1), writerOf(value), "ww", ` after its ${value}`));
   const readEdges = reads.flatMap(({ reader, values }): Edge<Transaction>[] => [
-    ...values
-      .slice(-1)
-      .map((value) => ({
-        from: writerOf(value),
-        to: reader,
-        type: "wr" as const,
-        reason: `read its ${value} in ${name}`,
-      })),
+    ...values.slice(-1).map((value) => ({
+      from: writerOf(value),
+      to: reader,
+      type: "wr" as const,
+      reason: `read its ${value} in ${name}`,
+    })),
     ...edgesTo(after(values.length), reader, "rw", ", which it had not read"),
   ]);
   return [...writeEdges, ...readEdges];
