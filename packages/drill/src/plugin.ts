@@ -127,6 +127,8 @@ export interface LogRange {
 
 /** What the fault `snapshot` needs. */
 export interface SnapshotsPlugin {
+  /** With less ballast, no follower needs a snapshot. If that much would take too long, the drill stops early. */
+  readonly minBallastBytes?: number;
   /** Undefined if the member does not tell. */
   logOf(access: Access, member: Member): Promise<LogRange | undefined>;
   /** Makes the log grow by a few MiB, without leaving data behind. Resolves with the number of bytes. */

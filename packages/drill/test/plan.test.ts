@@ -1,6 +1,6 @@
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
-import { needsSnapshot } from "../src/faults/snapshot.ts";
+import { isHopeless, needsSnapshot } from "../src/faults/snapshot.ts";
 import type { FaultReport } from "../src/faults/types.ts";
 import { defaultPlan, failoverTimeoutMs, type PlanFacts, reordered, whySkipped } from "../src/plan.ts";
 import { isInMemory } from "../src/plan-facts.ts";
@@ -64,6 +64,16 @@ it.each([
 ])("a log that ends at 10 needs a snapshot if the others begin at %j: %s", (firsts, isNeeded) => {
   const others = firsts.map((firstIndex) => firstIndex && { firstIndex, lastIndex: 50 });
   expect(needsSnapshot({ firstIndex: 1, lastIndex: 10 }, others)).toBe(isNeeded);
+});
+
+it.each([
+  [0, 256, 4000, false],
+  [16, 256, 6000, true],
+  [60, 256, 6000, false],
+  [1, 0, 29_000, false],
+  [500, 0, 31_000, true],
+])("%i of at least %i bytes of ballast after %i of 30,000 ms are hopeless: %s", (bytes, minBytes, ms, result) => {
+  expect(isHopeless(bytes, minBytes, ms, 30_000)).toBe(result);
 });
 
 it("gives later rounds the same steps in another order, with kill before all restarts", () => {

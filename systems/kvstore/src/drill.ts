@@ -23,6 +23,8 @@ import type { ReshardProgress } from "./shards/types.ts";
 
 const PORT = 5555;
 const HEAVY_MS = 120_000;
+/** The default of `LogLimits.retainBytes`. */
+const RETAINED_LOG_BYTES = 256 << 20;
 const BALLAST_BYTES = 8 << 20;
 const BALLAST_MS = 10_000;
 /** A hash tag of slot 0. Shards give away their highest slots, so this one stays with shard 0. */
@@ -35,6 +37,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   ...registers,
   shards,
   snapshots: {
+    minBallastBytes: RETAINED_LOG_BYTES,
     async logOf(access, member) {
       const { firstIndex, last } = await statusOf(access, member);
       return firstIndex === undefined ? undefined : { firstIndex, lastIndex: last.index };

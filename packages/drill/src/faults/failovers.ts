@@ -1,7 +1,8 @@
 /** Failovers under hard conditions, on the embedded cluster. A correct service loses nothing in any of them. */
 import { nameOf } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { requireEmbeddedCluster, strike } from "./fault-objects.ts";
-import { chooseFollower, followersOf, healOnError, inject, otherwise, rebootPods, sleep } from "./steps.ts";
+import { chooseFollower, followersOf, type Heal, healOnError, inject, otherwise, rebootPods, sleep } from "./steps.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 /** How long a deposed leader stays cut off after it has woken up. */
@@ -23,6 +24,16 @@ async function awaitTerm(input: FaultInput, limitMs: number): Promise<boolean> {
   return hasBegun();
 }
 
+/** Does nothing to a service that has no Lease. */
+const refuseLeaseWrites = (input: FaultInput, pods: readonly Pod[]): Promise<Heal> =>
+  inject(input, "api-error", pods, { code: 503, verbs: ["update", "patch"], resources: ["leases"] }).catch(otherwise());
+
+/** A liveness probe may restart a frozen leader, which then leads again. The fault has shown nothing in that case. */
+function failoverFindings({ newLeaders, leader }: FaultInput, fault: string) {
+  const [successor = leader.name] = newLeaders();
+  return successor === leader.name ? { untried: `a failover under ${fault}` } : {};
+}
+
 /** A leader that is only cut off steps down in time, and one that is only frozen hears of its successor as it wakes up. */
 const pausePartition: Fault = {
   endsTerm: true,
@@ -39,6 +50,7 @@ const pausePartition: Fault = {
     return {
       how: `${input.leader.name} cut off and frozen, later woken up while still cut off`,
       heal: () => wakeUp().finally(reconnect),
+      findings: () => failoverFindings(input, "pause-partition"),
     };
   },
 };
@@ -60,13 +72,13 @@ const cutLink: Fault = {
       input.markStart?.();
       const thaw = await inject(input, "pause", [input.pod]);
       await healOnError(thaw, async () => {
-        const refusal = { code: 503, verbs: ["update", "patch"], resources: ["leases"] };
-        const admit = await inject(input, "api-error", others, refusal).catch(otherwise());
+        const admit = await refuseLeaseWrites(input, others);
         await awaitTerm(input, HEAD_START_MS).finally(admit);
       });
       return {
         how: `the link between ${input.leader.name} and ${nameOf(behind)} cut, and SIGSTOP in ${input.leader.name} ${cutMs / 1000} s later`,
         heal: () => thaw().finally(reconnect),
+ findings: () => failoverFindings(input, "cut-link"),
       };
     });
   },
@@ -119,17 +131,24 @@ const powerLossFailover: Fault = {
   async inject(input) {
     const { context, holdMs, log, random = Math.random } = input;
     const pods = followersOf(input).map(nameOf);
-    const markStart = (): void => {
+    let admit: Heal | undefined;
+    // Otherwise the leader could drop a follower from its in-sync set before it is frozen, and the other would rightly wait.
+    const beforeStrike = async (): Promise<void> => {
+      admit = await refuseLeaseWrites(input, [input.pod]);
       input.burst?.(STRIKE_MS);
-      input.markStart?.();
     };
     const pause = (forMs: number) => sleep(input, forMs);
     const spec = { kind: "power-loss", pods, afterMs: holdMs, seed: Math.floor(random() * 2 ** 32) };
-    await strike({ ...context, log, pause, markStart }, spec);
-    return {
-      how: `${pods.join(", ")} lost power, and SIGSTOP in ${input.leader.name} until they go on without it`,
-      heal: await inject(input, "pause", [input.pod]),
-    };
+    try {
+      await strike({ ...context, log, pause, beforeStrike, markStart: () => input.markStart?.() }, spec);
+      return {
+        how: `${pods.join(", ")} lost power, and SIGSTOP in ${input.leader.name} until they go on without it`,
+        heal: await inject(input, "pause", [input.pod]),
+        findings: () => failoverFindings(input, "power-loss-failover"),
+      };
+    } finally {
+      await admit?.();
+    }
   },
 };
 

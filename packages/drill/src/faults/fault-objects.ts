@@ -82,7 +82,11 @@ export async function injectFault(
  * the moment. Rejects like `injectFault`.
  */
 export async function strike(
-  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo"> & { markStart?(): void },
+  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo"> & {
+ markStart?(): void;
+ /** Awaited when `afterMs` is over. */
+ beforeStrike?(): Promise<void>;
+ },
   { afterMs, ...spec }: Spec & { readonly kind: string; readonly afterMs?: number | undefined },
 ): Promise<Outcome> {
   const { kube, namespace } = context;
@@ -96,6 +100,7 @@ export async function strike(
       const dueAt = performance.now() + afterMs;
       while (performance.now() < dueAt && (await statusOf(kube, id)).phase === "Armed")
         await context.pause(ARMED_POLL_MS);
+      await context.beforeStrike?.();
       context.markStart?.();
       await kube.patch(faultObjects, id, { metadata: { annotations: { "faults.coracle.dev/strike": "now" } } });
     }

@@ -12,6 +12,12 @@ import type { Fault, FaultInput } from "./types.ts";
 
 const MIB = 1 << 20;
 const MAX_BALLAST_BYTES = 640 * MIB;
+/** After this long, the rate of the ballast is known. */
+const TRIAL_MS = 5000;
+
+/** Whether the time for the ballast is over, or `minBytes` are out of reach at the rate so far. */
+export const isHopeless = (sizeBytes: number, minBytes: number, elapsedMs: number, limitMs: number): boolean =>
+  elapsedMs > limitMs || (elapsedMs > TRIAL_MS && (sizeBytes / elapsedMs) * limitMs < minBytes);
 
 /** Whether no other member has the entry that follows the log of `behind`. Undefined stands for no answer. */
 export const needsSnapshot = (behind: LogRange | undefined, others: readonly (LogRange | undefined)[]): boolean =>
@@ -26,12 +32,14 @@ async function logOf({ context: { access } }: FaultInput, snapshots: SnapshotsPl
 async function outrun(input: FaultInput, snapshots: SnapshotsPlugin, behind: string) {
   const { access } = input.context;
   const others = [input.pod, ...followersOf(input)].map(nameOf).filter((name) => name !== behind);
-  const endsAt = performance.now() + input.timeoutMs / 2;
+  const startedAt = performance.now();
   const result: { sizeBytes: number; index?: number; failure?: string } = { sizeBytes: 0 };
   await input.wait(async () => {
     const [own, ...logs] = await Promise.all([behind, ...others].map((name) => logOf(input, snapshots, name)));
     if (own && needsSnapshot(own, logs)) result.index = own.lastIndex + 1;
-    if (result.index !== undefined || performance.now() > endsAt) return undefined;
+    if (result.index !== undefined) return undefined;
+    const elapsedMs = performance.now() - startedAt;
+    if (isHopeless(result.sizeBytes, snapshots.minBallastBytes ?? 0, elapsedMs, input.timeoutMs / 2)) return undefined;
     const leader = access.members().find(({ name }) => name === access.leader?.()) ?? input.leader;
     try {
       if (result.sizeBytes < MAX_BALLAST_BYTES) result.sizeBytes += await snapshots.addBallast(access, leader);
