@@ -72,6 +72,8 @@ export class FaultRun {
   #podCount = 0;
   /** Tells the user what happens, under the title of the current fault. */
   #log: (line: string) => void;
+  /** Of each wait. */
+  #timeoutMs: number;
   /** Returns a provisional report on the fault that is in force. */
   #currentReport: (() => FaultReport) | undefined;
 
@@ -86,6 +88,7 @@ export class FaultRun {
     this.#members = members;
     this.#terms = terms;
     this.#log = options.report;
+    this.#timeoutMs = options.timeoutMs;
     this.#random = new Random(options.seed);
     this.data = new DataWatch({ ...options, report: (line) => this.#log(line) });
   }
@@ -191,6 +194,8 @@ export class FaultRun {
   }
 
   async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
+    // The default plan's timeout is short, and members that replay ballast take long to start.
+    this.#timeoutMs = this.#options.timeoutMs * (this.#plan && faults[name].isSlow ? 2 : 1);
     // A busy machine may have caused an election since the last fault.
     await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
@@ -300,7 +305,7 @@ export class FaultRun {
       holdMs,
       timeoutMs,
       waitFor: (what, condition) =>
-        this.#wait(async () => ((await condition()) ? undefined : what), timeoutMs, API_POLL_MS),
+        this.#wait(async () => ((await condition()) ? undefined : what), this.#timeoutMs, API_POLL_MS),
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
@@ -353,7 +358,7 @@ export class FaultRun {
   }
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */
-  #wait(missing: PendingReason, timeoutMs = this.#options.timeoutMs, pollMs = POLL_MS): Promise<void> {
+  #wait(missing: PendingReason, timeoutMs = this.#timeoutMs, pollMs = POLL_MS): Promise<void> {
     const findCause = () => findStuckPod(this.#members.pods());
     return waitUntilNone(missing, {
       timeoutMs,

@@ -78,7 +78,7 @@ const cutLink: Fault = {
       return {
         how: `the link between ${input.leader.name} and ${nameOf(behind)} cut, and SIGSTOP in ${input.leader.name} ${cutMs / 1000} s later`,
         heal: () => thaw().finally(reconnect),
- findings: () => failoverFindings(input, "cut-link"),
+        findings: () => failoverFindings(input, "cut-link"),
       };
     });
   },

@@ -83,10 +83,10 @@ export async function injectFault(
  */
 export async function strike(
   context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo"> & {
- markStart?(): void;
- /** Awaited when `afterMs` is over. */
- beforeStrike?(): Promise<void>;
- },
+    markStart?(): void;
+    /** Awaited when `afterMs` is over. */
+    beforeStrike?(): Promise<void>;
+  },
   { afterMs, ...spec }: Spec & { readonly kind: string; readonly afterMs?: number | undefined },
 ): Promise<Outcome> {
   const { kube, namespace } = context;
