@@ -7,27 +7,26 @@
  * Each trial adds a line to out/planted-bugs.jsonl. `--resume` keeps that file and runs what it lacks, so runs can be
  * merged by joining their files. `--record` makes it the recorded result, and rewrites the guide's table.
  */
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { tempDir, withCleanup } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
+import { appendTrial, catchInterrupt, choose, GUIDE, readTrials, withTable } from "./harness/trials.ts";
 import { compileService, writeFolder } from "./planted-bugs/folder.ts";
-import { GUIDE, RECORD, readTrials, tableOf, withTable } from "./planted-bugs/table.ts";
-import { isRight, runTrial } from "./planted-bugs/trial.ts";
-import { type VariantName, variantNames } from "./planted-bugs/variants.ts";
+import { RECORD, tableOf } from "./planted-bugs/table.ts";
+import { isRight, runTrial, type Trial } from "./planted-bugs/trial.ts";
+import { variantNames } from "./planted-bugs/variants.ts";
 
 const REPORTS = join(root, "bench/out/planted-bugs");
 const TRIALS = `${REPORTS}.jsonl`;
 
 const options = parseOptions({ seeds: 5, correct: 20, jobs: 2, only: "", folder: "", resume: false, record: false });
-const names = options.only ? (options.only.split(",") as VariantName[]) : variantNames;
-const unknown = names.find((name) => !variantNames.includes(name));
-if (unknown !== undefined) throw new TypeError(`There is no switch ${unknown}. Use: ${variantNames.join(", ")}.`);
+const names = choose("switch", options.only, variantNames);
 
 /** In the order of the seeds, so that a run that is broken off has tried every bug. */
 function missingTrials() {
-  const done = new Set(readTrials(TRIALS).map(({ variant, seed }) => `${variant} ${seed}`));
+  const done = new Set(readTrials<Trial>(TRIALS).map(({ variant, seed }) => `${variant} ${seed}`));
   const seedsOf = (name: string) => (name === "correct" ? options.correct : options.seeds);
   return names
     .flatMap((name) => Array.from({ length: seedsOf(name) }, (_, n) => ({ name, seed: n + 1 })))
@@ -37,14 +36,12 @@ function missingTrials() {
 
 async function runAll(compiled: string): Promise<void> {
   const queue = missingTrials();
-  // Ctrl-C also reaches the drills. Their clusters must still be stopped.
-  const interrupt = new AbortController();
-  process.once("SIGINT", () => interrupt.abort());
+  const interrupt = catchInterrupt();
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next; next = queue.shift()) {
       const trial = await runTrial(compiled, next.name, next.seed, REPORTS);
-      if (interrupt.signal.aborted) return;
-      appendFileSync(TRIALS, `${JSON.stringify(trial)}\n`);
+      if (interrupt.aborted) return;
+      appendTrial(TRIALS, trial);
       const { variant, seed, verdict, lastFault, seconds } = trial;
       process.stdout.write(
         `${isRight(trial) ? "right" : "WRONG"}  ${variant}, seed ${seed}: ${verdict} (${lastFault}, ${seconds} s)\n`,
@@ -61,9 +58,9 @@ await withCleanup(async () => {
   mkdirSync(REPORTS, { recursive: true });
   if (!options.resume) writeFileSync(TRIALS, "");
   await runAll(compiled);
-  const trials = readTrials(TRIALS);
+  const trials = readTrials<Trial>(TRIALS);
   process.stdout.write(`\n${tableOf(trials)}`);
   if (!options.record) return;
   copyFileSync(TRIALS, RECORD);
-  writeFileSync(GUIDE, withTable(readFileSync(GUIDE, "utf8"), trials));
+  writeFileSync(GUIDE, withTable(readFileSync(GUIDE, "utf8"), tableOf(trials)));
 });

@@ -3,8 +3,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
+import { GUIDE, readTrials } from "../../bench/harness/trials.ts";
 import { compileService } from "../../bench/planted-bugs/folder.ts";
-import { GUIDE, RECORD, readTrials, tableOf } from "../../bench/planted-bugs/table.ts";
+import { RECORD, tableOf } from "../../bench/planted-bugs/table.ts";
 import { runTrial } from "../../bench/planted-bugs/trial.ts";
 
 let compiled: string;
