@@ -1,7 +1,15 @@
 /** Opens a TLS connection to a server. Loaded only when it is needed, since loading TLS would slow every command. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { type ConnectionOptions, checkServerIdentity, connect, rootCertificates, type TLSSocket } from "node:tls";
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  rootCertificates,
+  type SecureContext,
+  type TLSSocket,
+} from "node:tls";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { Pem, TlsTarget } from "./tls-target.ts";
 
@@ -12,20 +20,33 @@ const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 export function connectTls(host: string, port: number, { members, name, ...given }: TlsTarget): TLSSocket {
   try {
     const expected = name ?? host;
-    return connect({
-      host,
-      port,
-      ...(isIP(expected) === 0 && { servername: expected }),
+    const options: ConnectionOptions = {
       checkServerIdentity: (_, peer) => checkServerIdentity(expected, peer),
       ...(members && memberTlsOptions(members, expected)),
       ...(given.ca !== undefined && { ca: given.ca }),
       ...(given.cert !== undefined && { cert: given.cert, key: given.key }),
+    };
+    return connect({
+      host,
+      port,
+      ...(isIP(expected) === 0 && { servername: expected }),
+      ...options,
+      secureContext: contextOf(options),
     }).setNoDelay(true);
   } catch (cause) {
     throw new KvStoreError("bad-config", `The certificate or key for TLS can't be used: ${messageOf(cause)}`, {
       cause,
     });
   }
+}
+
+let last: { readonly id: string; readonly context: SecureContext } | undefined;
+
+/** Keeps the last one, because each new one parses all root certificates, and a drill connects many times a second. */
+function contextOf(options: ConnectionOptions): SecureContext {
+  const id = JSON.stringify(options);
+  if (last?.id !== id) last = { id, context: createSecureContext(options) };
+  return last.context;
 }
 
 function memberTlsOptions({ cert, key, ca }: Pem, expected: string): ConnectionOptions {
