@@ -81,6 +81,7 @@ export function judge(points: readonly Point[], law: Law, limit = Infinity): Ver
 
 function trendOf(points: readonly Point[], { follows, noise, allowance = 0, isAllowanceOnTop }: Law): Finding {
   if (points.length < MIN_POINTS) return "too short for a trend";
+  if (points.every(({ value }) => value === points[0]?.value)) return "flat";
   if (follows === "history") return accelerates(points, noise) ? "rises ever faster" : "grows with the history";
   const [first, , third, last] = floorsOf(points);
   const allowed = allowance + (isAllowanceOnTop ? first : 0);
@@ -159,7 +160,8 @@ function rateOf(points: readonly Point[]): number {
 
 function slopeOf(points: readonly Point[]): number {
   const middle = sum(points.map(({ days }) => days)) / points.length;
-  const weighted = sum(points.map(({ days, value }) => (days - middle) * value));
+  // From the first value, or rounding would give a constant series a slope.
+  const weighted = sum(points.map(({ days, value }) => (days - middle) * (value - (points[0] as Point).value)));
   return weighted / sum(points.map(({ days }) => (days - middle) ** 2));
 }
 

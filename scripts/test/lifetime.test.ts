@@ -165,3 +165,8 @@ describe("the plan of a run", () => {
     expect(plan(1)).not.toEqual(plan(2));
   });
 });
+
+it("gives no rate, and no day on which the volume is full, for files that never change", () => {
+  const points = series(() => 0).map((point) => ({ ...point, value: 28_672 }));
+  expect(judge(points, HISTORY, 2 ** 30)).toEqual({ finding: "flat", peak: 28_672 });
+});
