@@ -129,8 +129,9 @@ describe.runIf(program("redis-server") && program("redis-cli")).concurrent("Redi
   it("fails if it forgets its data, and every form of the report has the evidence", async ({ onTestFinished }) => {
     const port = await serve(onTestFinished, "redis");
     const { run, reportAfter } = start("redis", port, ["locks"]);
-    await until(() => redisCli(port, "DEL", "drill:test:{locks-0}:long") === "1\n");
-    await until(run.hasAnomaly);
+    // Again and again: the loss of a lock whose acknowledgement came too late proves nothing.
+    const forget = "for _, key in ipairs(redis.call('KEYS', '*:long')) do redis.call('DEL', key) end";
+    await until(() => redisCli(port, "EVAL", forget, "0") && run.hasAnomaly());
     const report = await reportAfter([]);
     expect(report.anomalies.at(-1)).toMatchObject({ kind: "early-expiry", workload: "locks" });
     expect(verdictOf(report)).toMatch(/^BROKEN: The workload locks found: .*early expiry\.$/);
