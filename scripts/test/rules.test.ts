@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { importsOf, readSources, root, type SourceFile } from "@coracle/testing";
+import { parseAst } from "rolldown/parseAst";
 import { describe, expect, it } from "vitest";
 import { folderCycles, loadCycles } from "./cycles.ts";
 
@@ -54,6 +55,12 @@ const MAX_FILE = 400;
 
 const offenders = (isOffender: (file: SourceFile) => boolean): string[] =>
   sources.filter(isOffender).map(({ path }) => path);
+
+const awaitsOutsideFunctions = (node) =>
+  typeof node === "object" &&
+  node !== null &&
+  !/Function/.test(node.type) &&
+  (node.type === "AwaitExpression" || node.await === true || Object.values(node).some(awaitsOutsideFunctions));
 
 describe("imports", () => {
   it("go only to the packages that are allowed", () => {
@@ -159,6 +166,23 @@ describe("sources", () => {
 
   it("call process.memoryUsage, which throws without /proc, only in one place", () => {
     expect(offenders(({ text }) => text.includes("memoryUsage"))).toEqual(["packages/base/src/memory.ts"]);
+  });
+
+  // V8 may abort the whole process if a worker thread is ended while it starts to evaluate such a module.
+  it("have a top-level await only in main programs, which no worker thread loads", () => {
+    const declarations = /^(export )?(async )?(function|class)\b.*?^}$/gms;
+    const awaiting = offenders(
+      ({ path, text }) =>
+        path.endsWith(".ts") &&
+        /\bawait\b/.test(text.replace(declarations, "")) &&
+        awaitsOutsideFunctions(parseAst(text, { lang: "ts" })),
+    );
+    expect(awaiting.filter((path) => !path.endsWith("/main.ts")).sort()).toEqual([
+      "packages/cli/src/daemon.ts",
+      "packages/cli/src/dashboard/process.ts",
+      "packages/cluster/src/reaper/reap.ts",
+      "systems/kvstore/src/testing/member.ts",
+    ]);
   });
 
   it("have no TODO or similar marker", () => {

@@ -18,7 +18,7 @@ const endpoint = createEndpoint({
   cluster,
   id: id + BUSY_SUFFIX,
   listen: false,
-  connect: busy.connect && (await loadConnect(busy.connect)),
+  connect: busy.connect && connectBy(busy.connect),
   tls,
   proof: hasProof ? { secrets: () => config.secrets, isRequired: () => config.isRequired } : undefined,
   // A peer that is busy itself accepts no connection, and must hear of this one soon after it is done.
@@ -26,9 +26,11 @@ const endpoint = createEndpoint({
   handlers: { up: (peer) => void (isBusy() && signal(peer)) },
 });
 
-async function loadConnect({ url, data }: WireConnectModule): Promise<WireOptions["connect"]> {
-  const loaded: { connect(peer: WirePeer, signal: AbortSignal, data: unknown): Promise<Duplex> } = await import(url);
-  return (peer, signal) => loaded.connect(peer, signal, data);
+function connectBy({ url, data }: WireConnectModule): WireOptions["connect"] {
+  const loading: Promise<{ connect(peer: WirePeer, signal: AbortSignal, data: unknown): Promise<Duplex> }> = import(
+    url
+  );
+  return async (peer, signal) => (await loading).connect(peer, signal, data);
 }
 
 const lateMs = (): number => Number(sharedNow() - Atomics.load(dueAt, 0));

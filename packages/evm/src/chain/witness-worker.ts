@@ -48,5 +48,6 @@ async function answer({ maxBytes = MAX_BYTES, rebuild, stop, ...range }: Witness
   }
 }
 
-await loadFastCurves();
-parentPort?.on("message", async (job: WitnessJob) => parentPort?.postMessage(await answer(job)));
+void loadFastCurves().then(() =>
+  parentPort?.on("message", async (job: WitnessJob) => parentPort?.postMessage(await answer(job))),
+);

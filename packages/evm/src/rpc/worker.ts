@@ -26,13 +26,13 @@ port.once("message", async () => {
   process.exit(0);
 });
 
-try {
+start().catch((error: Error) => notify({ type: "failed", message: error.message }));
+
+async function start(): Promise<void> {
   server = await (restartDelayMs === undefined ? serve(options) : serveAgain(options, restartDelayMs));
   const [http, ws] = [server.http, server.ws].map((at) => at && { host: at.host, port: at.port });
   notify({ type: "listening", http, ws });
   setInterval(() => notify({ type: "alive", calls: callStats.take() }), heartbeatMs);
-} catch (error) {
-  notify({ type: "failed", message: (error as Error).message });
 }
 
 async function serve(options: ServeOptions, ready?: () => Promise<void>): Promise<RpcServer> {

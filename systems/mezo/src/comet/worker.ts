@@ -10,7 +10,7 @@ const notify = (message: FromThread) => parentPort?.postMessage(message);
 
 const fail = (error: unknown): void => notify({ type: "failed", message: messageOf(error) });
 
-try {
+async function start(): Promise<void> {
   const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };
   const { host, port, close } = await serveOnThisThread(await createBackend(data), options, fail);
   parentPort?.once("message", async () => {
@@ -19,6 +19,6 @@ try {
     process.exit(0);
   });
   notify({ type: "listening", host, port });
-} catch (error) {
-  fail(error);
 }
+
+start().catch(fail);

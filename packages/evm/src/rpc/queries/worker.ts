@@ -1,17 +1,15 @@
 /** The thread that `QueryThread` starts. */
 import { parentPort, workerData } from "node:worker_threads";
 import type { Backend } from "../../backend.ts";
-import { openContext } from "../context.ts";
+import { type Context, openContext } from "../context.ts";
 import { errorBody } from "../errors.ts";
 import { callMethod } from "../methods/methods.ts";
 import { resultText } from "../server/dispatch.ts";
 import type { Query, QueryAnswer, QueryThreadData } from "./thread.ts";
 
 const { module, data, limits } = workerData as QueryThreadData;
-const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };
-const context = openContext(await createBackend(data), limits);
 
-async function answer({ method, params }: Query): Promise<QueryAnswer> {
+async function answer(context: Context, { method, params }: Query): Promise<QueryAnswer> {
   try {
     // The client may have heard of a block that this thread has not seen yet.
     context.backend.refresh?.();
@@ -21,4 +19,10 @@ async function answer({ method, params }: Query): Promise<QueryAnswer> {
   }
 }
 
-parentPort?.on("message", async (query: Query) => parentPort?.postMessage(await answer(query)));
+async function serve(): Promise<void> {
+  const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };
+  const context = openContext(await createBackend(data), limits);
+  parentPort?.on("message", async (query: Query) => parentPort?.postMessage(await answer(context, query)));
+}
+
+void serve();
