@@ -5,19 +5,36 @@ import type { BackupContext } from "../module.ts";
 
 const POLL_MS = 250;
 const LOG_EVERY_MS = 5000;
+const MEASUREMENTS_PER_TIMEOUT = 4;
 
-/** Waits for a step of a backup or restore. `what` follows "waiting for". Rejects with `timeout`. */
+/** Figures that rise while the awaited work advances, by name. One that can't be measured now is left out. */
+type Progress = () => Promise<Readonly<Record<string, number>>>;
+
+/**
+ * Waits for a step of a backup or restore. `what` follows "waiting for". Rejects with `timeout`. With `progress`, the
+ * time counts from when one of its figures last reached a new high.
+ */
 export async function waitFor(
   { timeoutMs = 300_000, log }: Pick<BackupContext, "timeoutMs" | "log">,
   what: string | (() => string),
   condition: () => Promise<boolean>,
+  progress: Progress = async () => ({}),
 ): Promise<void> {
-  const startedAt = performance.now();
-  let loggedAt = startedAt;
+  let advancedAt = performance.now();
+  let [loggedAt, measuredAt] = [advancedAt, advancedAt];
+  const highs = new Map<string, number>();
   while (!(await condition())) {
     const awaited = typeof what === "string" ? what : what();
     const now = performance.now();
-    if (now - startedAt > timeoutMs)
+    if (now - measuredAt > timeoutMs / MEASUREMENTS_PER_TIMEOUT) {
+      measuredAt = now;
+      for (const [name, figure] of Object.entries(await progress())) {
+        const high = highs.get(name) ?? figure;
+        if (figure > high) advancedAt = now;
+        highs.set(name, Math.max(high, figure));
+      }
+    }
+    if (now - advancedAt > timeoutMs)
       throw new BackupError("timeout", `Waited ${timeoutMs / 1000} s in vain for ${awaited}.`);
     if (now - loggedAt > LOG_EVERY_MS) {
       loggedAt = now;

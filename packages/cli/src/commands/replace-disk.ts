@@ -10,7 +10,7 @@ import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { copiedBytesOf, whileCopying } from "../integrity/copying.ts";
+import { measureCatchUp } from "../integrity/catch-up.ts";
 import { findLosses, lossesText } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes } from "../losses/retain.ts";
@@ -114,10 +114,8 @@ async function replace(
     if (!isPodReady(current)) await acceptLoss(deployment, current);
     return isPodReady(current);
   };
-  const [member] = dataPodsOf(deployment.system.integrity, [pod]);
-  await whileCopying(
-    () => copiedBytesOf(kube, member),
-    () => wait(`${nameOf(pod)} to catch up`, hasCaughtUp),
+  await waitFor(context, `${nameOf(pod)} to catch up`, hasCaughtUp, async () =>
+    measureCatchUp(kube, nameOf(pod), dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
   );
 }
 

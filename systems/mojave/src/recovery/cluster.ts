@@ -22,21 +22,24 @@ export async function runningPods(context: BackupContext, app = CONTAINER): Prom
   return items.filter(isRunning).sort((a, b) => Number(isPodReady(b)) - Number(isPodReady(a)));
 }
 
-const STATUS_SCRIPT = `
-const url = "http://127.0.0.1:" + (process.env.HEALTH_PORT || 9595) + "/status";
+const HEALTH_SCRIPT = `
+const url = "http://127.0.0.1:" + (process.env.HEALTH_PORT || 9595) + process.argv[1];
 console.log(await (await fetch(url, { signal: AbortSignal.timeout(10_000) })).text());`;
 
-/** What a sequencer or a node serves at /status. Undefined if it does not answer. */
-export async function statusIn<T>(context: BackupContext, pod: Pod): Promise<T | undefined> {
+/** What a sequencer or a node serves at this path of its health port. Undefined if it does not answer. */
+export async function healthIn<T>(context: BackupContext, pod: Pod, path: string): Promise<T | undefined> {
   const target = { name: nameOf(pod), container: pod.spec?.containers[0]?.name ?? CONTAINER };
+  const command = ["node", "--input-type=module", "-e", HEALTH_SCRIPT, path];
   try {
-    const status = JSON.parse(
-      (await readOutput(context, target, ["node", "--input-type=module", "-e", STATUS_SCRIPT])).stdout,
-    );
-    return isCount(status.height) ? status : undefined;
+    return JSON.parse((await readOutput(context, target, command)).stdout);
   } catch {
     return undefined;
   }
+}
+
+export async function statusIn<T>(context: BackupContext, pod: Pod): Promise<T | undefined> {
+  const status = await healthIn<T & { height?: unknown }>(context, pod, "/status");
+  return isCount(status?.height) ? status : undefined;
 }
 
 /** The status of the first sequencer that answers and has blocks. */

@@ -1,5 +1,6 @@
 /** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
 import { type BackupContext, podsOf, readOutput, replicasOf, type Workload, waitFor } from "@coracle/backup";
+import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
 import { isPodReady, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "../backup/context.ts";
@@ -7,7 +8,7 @@ import type { CheckStatus } from "../checks/checker.ts";
 import type { RecordedVaults } from "../custody/record.ts";
 import { MojaveError } from "../errors.ts";
 import { ownName } from "../names.ts";
-import { isRunning, statusIn } from "./cluster.ts";
+import { healthIn, isRunning, statusIn } from "./cluster.ts";
 
 export interface LastBlock {
   /** The folders with former data that may have another key. */
@@ -40,16 +41,30 @@ export async function untilServed(
   const reasons = new Map<string, string>();
   const awaited = () =>
     [`${podCount} sequencers and nodes to serve block ${last.height}`, ...reasons.values()].join("; ");
-  await waitFor(context, awaited, async () => {
+  const awaitedPods = async (): Promise<Pod[]> => {
+    const pods = (await Promise.all(workloads.map((workload) => podsOf(context, workload)))).flat();
+    // The selectors of two workloads of nodes may overlap.
+    return [...new Map(pods.map((pod) => [nameOf(pod), pod])).values()].filter((pod) => !serving.has(nameOf(pod)));
+  };
+  const allServe = async (): Promise<boolean> => {
     reasons.clear();
-    for (const workload of workloads)
-      for (const pod of await podsOf(context, workload)) {
-        const name = nameOf(pod);
-        if (serving.has(name) || (isPodReady(pod) && (await serves(context, pod, last)))) serving.add(name);
-        else reasons.set(name, await whyNotServing(context, pod));
-      }
+    for (const pod of await awaitedPods())
+      if (isPodReady(pod) && (await serves(context, pod, last))) serving.add(nameOf(pod));
+      else reasons.set(nameOf(pod), await whyNotServing(context, pod));
     return serving.size >= podCount;
-  });
+  };
+  await waitFor(context, awaited, allServe, async () => progressOf(context, await awaitedPods(), last));
+}
+
+/** Blocks after the backup's don't count, or a pod that follows but never gets ready would be awaited for ever. */
+async function progressOf(context: BackupContext, pods: readonly Pod[], last: LastBlock) {
+  const figures: Record<string, number> = {};
+  for (const pod of pods) {
+    const { copiedBytes = 0, digests = [] } = (await healthIn<IntegrityReport>(context, pod, INTEGRITY_PATH)) ?? {};
+    figures[`bytes of ${nameOf(pod)}`] = copiedBytes;
+    figures[`blocks of ${nameOf(pod)}`] = Math.min(last.height, Math.max(0, ...digests.map(({ index }) => index)));
+  }
+  return figures;
 }
 
 /** Rejects if a node refuses the chain, since waiting does not help then. */

@@ -12,6 +12,7 @@ import type { Sequencer } from "./open.ts";
 export const integrityOf = (guard: DataGuard, opened: () => Sequencer | undefined): IntegritySource => ({
   onDamage: (damage) => guard.onDamage(damage),
   problem: () => guard.problem(),
+  copiedBytes: () => guard.copiedBytes(),
   digests() {
     const sequencer = opened();
     return sequencer?.node.chain.digests(sequencer.id) ?? [];
