@@ -27,6 +27,8 @@ import { verifiedBlocks } from "./verify-blocks.ts";
 
 export const COPY_NAME = Buffer.from("coracle chain");
 export const COPY_VERSION = 1n;
+/** Sender and receiver each check a chunk of the state in one step. This is about 1,000 slots, or 50 ms. */
+const STATE_CHUNK_BYTES = 64 << 10;
 
 export interface CopyOptions {
   /** How many of the newest blocks to copy. Default: all. Contracts can ask for the hashes of the last 256. */
@@ -76,7 +78,7 @@ export function openCopy(dir: string): ChainCopy {
     *items({ blocks = Number.POSITIVE_INFINITY, after = 0 } = {}) {
       yield encodeRlp([COPY_NAME, COPY_VERSION]);
       yield* after > 0 ? itemsAround(store, head.block, after) : blockItems(store, head.block.hash, blocks);
-      yield* stateItems(disk.file, states.snapshot(head.root), head);
+      yield* stateItems(disk.file, states.snapshot(head.root, STATE_CHUNK_BYTES), head);
       yield encodeRlp([]);
     },
     close: async () => void (await Promise.all([store.close(), states.close()])),

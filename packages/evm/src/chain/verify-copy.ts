@@ -1,4 +1,5 @@
 /** Checks a copy of a chain (copy.ts) item by item, by hashes that lead back to its newest block. */
+import { setImmediate } from "node:timers/promises";
 import { type Block, decodeBlock } from "../block/block.ts";
 import { decodeHeader, type Header, hashHeader } from "../block/header.ts";
 import { bodyRootsOf, requireSame } from "../block/process.ts";
@@ -74,7 +75,7 @@ export class CopyReader {
     else if (parts.length === 1 && Array.isArray(parts[0])) this.#takeHeader(asRlpBytes(parts[0][0]));
     else if (parts.length === 2 && !this.#stateRestorer && !this.#isPruned)
       await this.#takeBlock(asRlpBytes(parts[0]), asRlpBytes(parts[1]));
-    else if (parts.length === 1) this.#openStateRestorer().add(asRlpBytes(parts[0]));
+    else if (parts.length === 1) await this.#takeState(asRlpBytes(parts[0]));
     else throw new EvmError("malformed", "This copy of a chain has an item that does not belong there.");
     return !this.#hasEnded;
   }
@@ -106,6 +107,12 @@ export class CopyReader {
     const id = this.#follow(decodeHeader(encoded));
     this.#isPruned = true;
     this.#target.header?.(id, encoded);
+  }
+
+  /** Yields to the event loop, which reading buffered chunks never does. */
+  async #takeState(chunk: Bytes): Promise<void> {
+    this.#openStateRestorer().add(chunk);
+    await setImmediate();
   }
 
   #follow(header: Header): BlockId {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openCopy } from "../../src/chain/copy.ts";
 import { ChainNode } from "../../src/chain/node.ts";
 import { openChain } from "../../src/chain/open.ts";
-import { accounts, folder, genesis, transfer } from "./support.ts";
+import { accounts, folder, genesis, openTestChain, testFolder, transfer } from "./support.ts";
 
 const TRANSFERS = 800;
 const home = folder();
@@ -44,4 +44,30 @@ it("restoring a large block yields to the event loop, and writes it before the n
   const last = chain.reader.block(chain.headHash).transactions.at(-1);
   expect(Buffer.from(last.sender)).toEqual(Buffer.from(accounts[0].address));
   expect(chain.reader.position(last.hash).index).toBe(TRANSFERS - 1);
+});
+
+it("a large state is copied in small chunks, and restoring yields to the event loop after each", async () => {
+  const word = (value) => `0x${value.toString(16).padStart(64, "0")}`;
+  const storage = Object.fromEntries(Array.from({ length: 5000 }, (_, slot) => [word(slot), word(slot + 1)]));
+  const alloc = { ...genesis.alloc, [`0x${"7".repeat(40)}`]: { balance: "0x1", storage } };
+  const dir = testFolder();
+  const source = await openTestChain({ dir, genesis: { ...genesis, alloc } });
+  new ChainNode(source).mine({});
+  await source.flush();
+  const copy = openCopy(dir);
+  onTestFinished(() => copy.close());
+  const stateChunks = [...copy.items()].slice(2, -1);
+  expect(stateChunks.length).toBeGreaterThan(3);
+  const turned = [];
+  async function* chunks() {
+    for (const item of copy.items()) {
+      let hasTurned = false;
+      setImmediate(() => (hasTurned = true));
+      yield item;
+      turned.push(hasTurned);
+    }
+  }
+  const target = await openTestChain({ genesis: { ...genesis, alloc } });
+  expect(await target.restore(chunks())).toEqual(source.headHash);
+  expect(turned.slice(2)).toEqual(stateChunks.map(() => true));
 });
