@@ -17,6 +17,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { systemClock } from "../clock.ts";
 import { messageOf } from "../errors.ts";
 import { consentAnnotation, isAbsence, type WitnessAccess } from "./access.ts";
+import { LossLog } from "./loss-log.ts";
 import {
   beginHistory,
   type DiskState,
@@ -45,6 +46,7 @@ export class RecordKeeper {
   readonly #options: Options;
   readonly #clock: NonNullable<Options["clock"]>;
   readonly #startedAt: number;
+  readonly #lossLog: LossLog;
   /** `unchecked`: it serves, but has not been compared. */
   #state: "closed" | "unchecked" | "open" = "closed";
   /** The last record seen, and the uid of its object. */
@@ -58,7 +60,6 @@ export class RecordKeeper {
   #seenConsent: string | undefined;
   /** The content of the loss file. Null before it was read. */
   #noted: string | undefined | null = null;
-  #reported: string | undefined;
 
   constructor(access: WitnessAccess, data: WitnessedData, options: Options) {
     this.#access = access;
@@ -66,6 +67,7 @@ export class RecordKeeper {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#startedAt = this.#clock.now();
+    this.#lossLog = new LossLog(options.logger, access.name);
   }
 
   /** Undefined once the member may serve. */
@@ -84,7 +86,8 @@ export class RecordKeeper {
     if (this.#noted === null) await this.#readLossFile();
     if (this.#isDue()) await this.#attempt(() => this.#sync());
     const missing = this.missing();
-    this.#report(missing);
+    const positions = missing ? [this.data.read()?.position, this.#known?.record?.position] : [];
+    this.#lossLog.update(missing, positions, this.#clock.now());
     await this.#writeLossFile(missing);
   }
 
@@ -110,6 +113,7 @@ export class RecordKeeper {
     if (!disk) return { reason: "its data is not open yet" };
     const decision = decide(disk, record, location);
     if (decision.kind !== "wait") return undefined;
+    if (disk.isCatchingUp) return { reason: `it is still catching up, and must reach position ${record.position}` };
     return { reason: decision.reason, consent: `${consentAnnotation(this.data.record)}=${record.id}` };
   }
 
@@ -201,7 +205,8 @@ export class RecordKeeper {
     if (decision.kind === "begin" || !record)
       return isLast ? undefined : begin(decision.kind === "begin" ? decision.origin : "first-start");
     if (decision.kind === "wait") {
-      if (this.#state === "closed") return consent === record.id ? begin("accepted-loss") : undefined;
+      if (this.#state === "closed")
+        return consent === record.id && !disk.isCatchingUp ? begin("accepted-loss") : undefined;
       const goesBack = disk.store === record.store && record.id === before?.id && this.#hasGoneBack(disk);
       return goesBack ? { ...record, position: await settled() } : undefined;
     }
@@ -225,18 +230,6 @@ export class RecordKeeper {
     if (parent && parent.id !== next.id)
       this.#options.logger.warn("a new history begins", { record: key, origin: next.origin, parent: parent.id });
     this.#known = { record: next, location: next.location };
-  }
-
-  #report(missing: MissingData | undefined): void {
-    const consent = missing?.consent;
-    if (consent === this.#reported) return;
-    this.#reported = consent;
-    const { logger } = this.#options;
-    if (!missing) logger.info("this member serves", { record: this.data.record });
-    else if (consent)
-      logger.warn(`this member serves nobody until it has caught up or is restored: ${missing.reason}`, {
-        toAcceptTheLoss: `kubectl annotate --overwrite configmap ${this.#access.name} ${consent}`,
-      });
   }
 
   /** With the note, a member that knows of a loss goes on waiting if it restarts while the API server is away. */

@@ -6,6 +6,8 @@ export interface DiskState extends Pick<StoreState, "position" | "holds"> {
   readonly store: string;
   /** Whether the disk is as at a first start. Default: if its position is 0 and it holds nothing. */
   readonly isEmpty?: boolean | undefined;
+  /** Whether the member is still replaying its log or copying a peer's. A low position then proves no loss. */
+  readonly isCatchingUp?: boolean | undefined;
   /** What this member has held since its start, and given up on purpose. */
   readonly released?: readonly string[] | undefined;
   /** For a store that gets another id when it is restored: whether a restore has filled this one. */

@@ -40,9 +40,11 @@ class Cluster {
     const clock = { now: () => this.nowMs, wallMs: () => this.nowMs };
     const onClosed = vi.fn();
     const read = () => member.disk;
-    const options = { logger: silentLogger, clock, onClosed };
+    const warn = vi.fn();
+    const options = { logger: { ...silentLogger, info() {}, warn }, clock, onClosed };
     const keeper = new RecordKeeper(this.#access, { record: "store", read, ...data }, options);
-    const member = { disk, keeper, onClosed, serves: () => keeper.missing() === undefined };
+    const commands = () => warn.mock.calls.flatMap(([, fields]) => fields?.toAcceptTheLoss ?? []);
+    const member = { disk, keeper, onClosed, warn, commands, serves: () => keeper.missing() === undefined };
     await keeper.tick();
     return member;
   }
@@ -96,6 +98,46 @@ test("a member serves once it has caught up, and goes on serving while it lags",
   await cluster.start(at(90));
   await cluster.pass(30, member);
   expect([member.serves(), cluster.record.position]).toEqual([true, 90]);
+});
+
+test("a member that replays its log waits, but reports no loss and takes no consent", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(at(0, { isCatchingUp: true }));
+  cluster.annotate(`accept-loss.coracle.dev/store=${cluster.record.id}`);
+  await cluster.pass(60, member);
+  const reason = "it is still catching up, and must reach position 70";
+  expect(member.keeper.missing()).toEqual({ record: "store", isOnlyCopy: false, reason });
+  expect([member.warn.mock.calls, cluster.writes]).toEqual([[], 1]);
+  member.disk = at(70, { isCatchingUp: true });
+  expect(member.serves()).toBe(true);
+});
+
+test("a member whose log ends before the record reports the loss after its replay", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(at(0, { isCatchingUp: true }));
+  member.disk = at(69);
+  expect(member.keeper.missing()?.consent).toBe(`accept-loss.coracle.dev/store=${cluster.record.id}`);
+});
+
+test("the command that accepts a loss is logged only after disk and record have stood still for 30 s", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(at(20));
+  expect(member.warn).toHaveBeenCalledOnce();
+  await cluster.pass(25, member);
+  member.disk = at(30);
+  await cluster.pass(25, member);
+  await cluster.start(at(90));
+  await cluster.pass(30, member);
+  expect(member.commands()).toEqual([]);
+  await cluster.pass(60, member);
+  expect(member.commands()).toEqual([
+    `kubectl annotate --overwrite configmap witness accept-loss.coracle.dev/store=${cluster.record.id}`,
+  ]);
+});
+
+test("the command is logged at once for data of which no peer has a copy", async () => {
+  const cluster = await clusterAt(at(0, { holds: ["wallet 1"] }));
+  expect((await cluster.start(EMPTY, { isOnlyCopy: true })).commands()).toHaveLength(1);
 });
 
 test("a store that never had data may begin again", async () => {

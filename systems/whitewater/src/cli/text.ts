@@ -30,6 +30,7 @@ export interface ClusterAnswer {
     readonly role: string;
     readonly commitIndex: number;
     readonly appliedIndex: number;
+    readonly lastIndex: number;
   };
   readonly members: readonly MemberLine[];
 }

@@ -38,14 +38,18 @@ export async function usableMember(context: BackupContext): Promise<MemberPod | 
   return found;
 }
 
-/** A member of a cluster that has a leader, but has lost data. Only the leader can tell that from lagging. */
+/** Only a leader that has replayed its whole log can tell a loss from lagging. */
+export const hasLostData = ({ missingData, self }: ClusterAnswer): boolean =>
+  missingData !== undefined && self.role === "leader" && self.appliedIndex >= self.lastIndex;
+
+/** A member of a cluster that has a leader, but has lost data. */
 export async function waitingMember(
   context: BackupContext,
   pods: readonly MemberPod[],
 ): Promise<MemberPod | undefined> {
   for (const pod of pods) {
     const status = await statusOf(context, pod);
-    if (status?.missingData !== undefined && status.self.role === "leader") return { ...pod, waiting: status };
+    if (status && hasLostData(status)) return { ...pod, waiting: status };
   }
   return undefined;
 }
