@@ -3,7 +3,8 @@
  *
  * Memory, logs and archives rise and fall by design, so a peak proves nothing. What counts is the floor: the lowest value
  * in each of four windows. A leak lifts it in every window, a warm-up less and less, and a single event only once. Only
- * the first is a fault, but none of them is flat.
+ * the first is a fault, but none of them is flat. A leak of an operation lifts it whenever that runs, at uneven intervals,
+ * so a second lasting step is a fault too.
  */
 
 export interface Law {
@@ -56,6 +57,9 @@ export interface Verdict {
 
 const WINDOWS = 4;
 const MIN_POINTS = 6;
+/** Steps are looked for in shorter windows. Each needs a few points to have a floor. */
+const STEP_WINDOWS = 12;
+const MIN_STEP_POINTS = 3 * STEP_WINDOWS;
 /** A straight line rises by a third from each window to the next. */
 const MIN_STEP_SHARE = 1 / 6;
 /** With quadratic growth, the second half of a run is three times as steep as the first. */
@@ -86,11 +90,14 @@ function trendOf(points: readonly Point[], { follows, noise, allowance = 0, isAl
   const [first, , third, last] = floorsOf(points);
   const allowed = allowance + (isAllowanceOnTop ? first : 0);
   const counted = points.map((point) => ({ ...point, value: Math.max(point.value, allowed) }));
-  if (lastingRise(counted) > noise) return "keeps rising";
-  if (lastingRise(points) > noise) return "rises within its allowance";
+  if (keepsRising(counted, noise)) return "keeps rising";
+  if (keepsRising(points, noise)) return "rises within its allowance";
   if (!endsHigher(points, noise)) return "flat";
   return last - third < (last - first) * MIN_STEP_SHARE ? "levels off" : "rises in steps";
 }
+
+const keepsRising = (points: readonly Point[], noise: number): boolean =>
+  lastingRise(points) > noise || lastingSteps(points, noise) > 1;
 
 const lastingRise = (points: readonly Point[]): number =>
   Math.max(steadyRise(lastPart(points, 3 / 4)), lateRise(points), riseBetweenRestarts(points));
@@ -115,11 +122,25 @@ function afterWarmUp(points: readonly Point[], { warmUpSeconds = 0 }: Law): read
   return to - from < 2 * warmUpSeconds ? [] : points.filter(({ seconds }) => seconds >= from + warmUpSeconds);
 }
 
-function floorsOf(points: readonly Point[]): readonly [number, number, number, number] {
-  const edge = (window: number): number => Math.round((window * points.length) / WINDOWS);
-  const floorOf = (window: number): number =>
-    points.slice(edge(window), edge(window + 1)).reduce((lowest, { value }) => Math.min(lowest, value), Infinity);
-  return [floorOf(0), floorOf(1), floorOf(2), floorOf(3)];
+function floorsIn(points: readonly Point[], windows: number): number[] {
+  const edge = (window: number): number => Math.round((window * points.length) / windows);
+  return Array.from({ length: windows }, (_, window) =>
+    points.slice(edge(window), edge(window + 1)).reduce((lowest, { value }) => Math.min(lowest, value), Infinity),
+  );
+}
+
+const floorsOf = (points: readonly Point[]) => floorsIn(points, WINDOWS) as [number, number, number, number];
+
+/** How often after the first quarter the floor gains more than the noise, and keeps it. A sawtooth does at most once. */
+function lastingSteps(points: readonly Point[], noise: number): number {
+  if (points.length < MIN_STEP_POINTS) return 0;
+  const floors = floorsIn(points, STEP_WINDOWS);
+  let [steps, lastStep] = [0, STEP_WINDOWS / WINDOWS];
+  for (let window = lastStep + 1; window < STEP_WINDOWS; window++) {
+    const gain = Math.min(...floors.slice(window)) - Math.max(...floors.slice(0, lastStep + 1));
+    if (gain > noise) [steps, lastStep] = [steps + 1, window];
+  }
+  return steps;
 }
 
 /** How far the floor rises, if it does so in each window. Otherwise 0. */

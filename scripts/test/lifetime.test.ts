@@ -21,6 +21,7 @@ function series(valueAt: (seconds: number, processSeconds: number) => number, re
 }
 
 const warmUp = (seconds: number) => 200 - 150 * Math.exp(-seconds / 100);
+const staircase = (seconds: number) => 100 + 25 * [400, 1100, 2700].filter((step) => step < seconds).length;
 
 describe("a resource that must not grow", () => {
   it.each([
@@ -47,6 +48,7 @@ describe("a resource that must not grow", () => {
     ["a leak under a sawtooth", series((seconds) => 100 + seconds / 50 + (seconds % 100))],
     ["a leak after a warm-up", series((seconds) => warmUp(seconds) + seconds / 50)],
     ["a leak that begins late", series((seconds) => 100 + Math.max(0, seconds - 2400) / 10)],
+    ["a leak of an operation that runs at uneven intervals", series(staircase)],
     ["a leak that restarts hide", series((_, age) => 100 + age / 20, 400)],
     ["a start that takes more each time", series((seconds, age) => 100 + (seconds - age) / 50, 200)],
   ])("keeps rising with %s", (_, points) => {
@@ -73,6 +75,11 @@ describe("a resource that must not grow", () => {
     expect(judge(points, { ...FLAT, allowance: 400 }).finding).toBe("rises within its allowance");
     expect(isFault(judge(points, { ...FLAT, allowance: 400 }))).toBe(false);
     expect(judge(points, { ...FLAT, allowance: 200 }).finding).toBe("keeps rising");
+  });
+
+  it("may take steps within its allowance, but not two beyond it", () => {
+    const findingWith = (allowance: number) => judge(series(staircase), { ...FLAT, allowance }).finding;
+    expect([findingWith(180), findingWith(130)]).toEqual(["rises within its allowance", "keeps rising"]);
   });
 
   it("may fill its caches on top of what it began with, but not go on", () => {
