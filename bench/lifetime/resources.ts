@@ -30,6 +30,8 @@ export const LEASE_LOG_LAW = flat(LEASE_LOG.segmentBytes, { allowance: LEASE_LOG
 
 /** V8 shrinks the young generation of a quiet worker thread, and lets it grow again to two spaces of 16 MiB. */
 export const YOUNG_GENERATION_BYTES = 2 * 16 * MIB;
+/** V8 lets buffers grow by this much before it collects the dead ones (`kExternalAllocationSoftLimit`). */
+export const DEAD_BUFFER_BYTES = 64 * MIB;
 
 /**
  * The usual law, but members whose names match may add so much to what they have after their warm-up. Each amount must

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { serviceAddress } from "../cluster.ts";
 import { postJson } from "../http.ts";
 import { adjust, readKustomization } from "../manifests.ts";
-import { MIB } from "../resources.ts";
+import { allowing, DEAD_BUFFER_BYTES, MIB, YOUNG_GENERATION_BYTES } from "../resources.ts";
 import type { System } from "../system.ts";
 import { archiveLaws, type Pair, STORE_AGENT, STORE_STEP_MS, type StoreClient, storeWorkload } from "./store.ts";
 
@@ -14,6 +14,14 @@ const LEASED_KEYS_PER_STEP = 5;
 const LEASE_SECONDS = 10;
 const STEPS_PER_LEASE = 4;
 const WATCH_MS = 3000;
+
+/** Raft's log, on the disk and in memory: 32 MiB before the last snapshot, and as many since. */
+const LOG_BYTES = (32 + 32) * MIB;
+const SEGMENT_BYTES = 16 * MIB;
+/** The appends that a leader has in flight to a member that catches up. */
+const INFLIGHT_BYTES = 8 * MIB;
+/** A restore holds the data twice. The allocator keeps what such peaks have taken, so they add to the floor. */
+const MEMORY_BYTES = LOG_BYTES + LIVE_BYTES + INFLIGHT_BYTES + DEAD_BUFFER_BYTES + YOUNG_GENERATION_BYTES;
 
 const base64 = (content: string | Buffer): string => Buffer.from(content).toString("base64");
 const put = ([key, value]: Pair, lease = "0") => ({ request_put: { key: base64(key), value: base64(value), lease } });
@@ -76,10 +84,10 @@ export const whitewater: System = {
     join(dir, "store"),
   ],
   laws: {
+    memory: allowing("memory", [/^whitewater-\d/, MEMORY_BYTES]),
     // Three snapshots, each with the revisions that are not compacted yet.
     files: { follows: "live data", noise: LIVE_BYTES, max: 8 * LIVE_BYTES },
-    // 32 MiB before the last snapshot and as many since, in segments of 16.
-    log: { follows: "nothing", noise: 16 * MIB, allowance: (32 + 32 + 16) * MIB },
+    log: { follows: "nothing", noise: SEGMENT_BYTES, allowance: LOG_BYTES + SEGMENT_BYTES },
     ...archiveLaws(LIVE_BYTES),
   },
 };
