@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
+import { transformSync } from "rolldown/utils";
 import { expect, it } from "vitest";
 import { GUIDE, readTrials } from "../../bench/harness/trials.ts";
 import { mutatedSources } from "../../bench/mutants/copy.ts";
@@ -9,9 +10,9 @@ import { MUTANTS } from "../../bench/mutants/mutants.ts";
 import { outcomeText, RECORD, tablesOf } from "../../bench/mutants/tables.ts";
 import { hasFound, type Trial } from "../../bench/mutants/trials.ts";
 
-it.each(MUTANTS)("the mutant $name replaces texts that occur exactly once, and leaves a mark", (mutant) => {
+it.each(MUTANTS)("the mutant $name replaces texts that occur exactly once, compiles, and leaves a mark", (mutant) => {
   const { home, changes, likelyTests = [] } = mutant;
-  expect(() => mutatedSources(mutant, root)).not.toThrow();
+  for (const [path, text] of mutatedSources(mutant, root)) expect(transformSync(path, text).errors).toEqual([]);
   expect(changes.some(({ to }) => to.includes("mutated("))).toBe(true);
   expect(likelyTests.filter((file) => !existsSync(join(root, home, "test", file)))).toEqual([]);
 });

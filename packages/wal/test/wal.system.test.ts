@@ -1,3 +1,4 @@
+import { constants, existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { memoryTmpdir, tempDir } from "@coracle/testing";
@@ -28,6 +29,27 @@ async function withRecords(...records: string[]): Promise<void> {
   for (const record of records) await wal.append([text(record)]);
   await wal.close();
 }
+
+/** For each segment that this process has open, whether its writes are synced before they return. */
+function syncModes(): boolean[] {
+  const pathOf = (fd: string) => (existsSync(`/proc/self/fd/${fd}`) ? readlinkSync(`/proc/self/fd/${fd}`) : "");
+  const flagsOf = (fd: string) => /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8"))?.[1];
+  return readdirSync("/proc/self/fd")
+    .filter((fd) => pathOf(fd).startsWith(dir) && pathOf(fd).endsWith(".wal"))
+    .map((fd) => (Number.parseInt(flagsOf(fd), 8) & constants.O_DSYNC) !== 0);
+}
+
+it.runIf(process.platform === "linux")("new and reopened segments sync each write", async () => {
+  const wal = await open();
+  await wal.append([text("a")]);
+  await wal.roll();
+  await wal.append([text("b")]);
+  expect(syncModes()).toEqual([true, true]);
+  await wal.close();
+  const again = await open();
+  expect(syncModes()).toEqual([true, true]);
+  await again.close();
+});
 
 describe("append and read", () => {
   it("assigns consecutive indexes in call order, and keeps the records after a reopen", async () => {
