@@ -2,12 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import {
-  type ConnectionOptions,
   checkServerIdentity,
   connect,
   createSecureContext,
   rootCertificates,
   type SecureContext,
+  type SecureContextOptions,
   type TLSSocket,
 } from "node:tls";
 import { KvStoreError, messageOf } from "../errors.ts";
@@ -17,21 +17,19 @@ import type { Pem, TlsTarget } from "./tls-target.ts";
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 /** The server's certificate is always verified. Throws `bad-config` for certificates or keys that can't be used. */
-export function connectTls(host: string, port: number, { members, name, ...given }: TlsTarget): TLSSocket {
+export function connectTls(host: string, port: number, { name, ...files }: TlsTarget): TLSSocket {
   try {
     const expected = name ?? host;
-    const options: ConnectionOptions = {
-      checkServerIdentity: (_, peer) => checkServerIdentity(expected, peer),
-      ...(members && memberTlsOptions(members, expected)),
-      ...(given.ca !== undefined && { ca: given.ca }),
-      ...(given.cert !== undefined && { cert: given.cert, key: given.key }),
-    };
+    const { secureContext, membersName } = trustOf(files);
     return connect({
       host,
       port,
       ...(isIP(expected) === 0 && { servername: expected }),
-      ...options,
-      secureContext: contextOf(options),
+      secureContext,
+      checkServerIdentity: (_, peer) =>
+        membersName !== undefined && namesIn(peer.subjectaltname).includes(membersName)
+          ? undefined
+          : checkServerIdentity(expected, peer),
     }).setNoDelay(true);
   } catch (cause) {
     throw new KvStoreError("bad-config", `The certificate or key for TLS can't be used: ${messageOf(cause)}`, {
@@ -40,28 +38,36 @@ export function connectTls(host: string, port: number, { members, name, ...given
   }
 }
 
-let last: { readonly id: string; readonly context: SecureContext } | undefined;
-
-/** Keeps the last one, because each new one parses all root certificates, and a drill connects many times a second. */
-function contextOf(options: ConnectionOptions): SecureContext {
-  const id = JSON.stringify(options);
-  if (last?.id !== id) last = { id, context: createSecureContext(options) };
-  return last.context;
+interface Trust {
+  readonly secureContext: SecureContext;
+  /** The first name of the members' certificate. A server that has it need not have the expected one. */
+  readonly membersName: string | undefined;
 }
 
-function memberTlsOptions({ cert, key, ca }: Pem, expected: string): ConnectionOptions {
+let last: (Trust & { readonly id: string }) | undefined;
+
+/** Keeps the last one, because a new one may parse all root certificates, and a drill connects many times a second. */
+function trustOf(files: Omit<TlsTarget, "name">): Trust {
+  const id = JSON.stringify(files);
+  if (last?.id === id) return last;
+  const { members = {}, ca, cert, key } = files;
+  const certificate = members.cert === undefined ? undefined : new X509Certificate(members.cert);
+  const secureContext = createSecureContext({
+    ...memberTlsOptions(members, certificate),
+    ...(ca !== undefined && { ca }),
+    ...(cert !== undefined && { cert, key }),
+  });
+  last = { id, secureContext, membersName: namesIn(certificate?.subjectAltName)[0] };
+  return last;
+}
+
+function memberTlsOptions({ cert, key, ca }: Pem, certificate: X509Certificate | undefined): SecureContextOptions {
   if (cert === undefined) return ca ? { ca } : {};
-  const { subjectAltName, keyUsage } = new X509Certificate(cert);
-  const [first] = namesIn(subjectAltName);
-  const mayBeClient = keyUsage === undefined || keyUsage.includes(CLIENT_AUTH);
+  const mayBeClient = certificate?.keyUsage?.includes(CLIENT_AUTH) ?? true;
   return {
     // The members' own certificate is trusted even if its CA is not available.
     allowPartialTrustChain: true,
     ca: [cert, ...(ca ? [ca] : rootCertificates)],
-    checkServerIdentity: (_, peer) =>
-      first !== undefined && namesIn(peer.subjectaltname).includes(first)
-        ? undefined
-        : checkServerIdentity(expected, peer),
     ...(key !== undefined && mayBeClient && { cert, key }),
   };
 }
