@@ -2,6 +2,7 @@
  * Reports how far the rollup's batches are recorded on Bitcoin, from the records that every sequencer has. The
  * "committer" is the Bitcoin account that pays for this; its ledger lists its coins and mined transactions.
  */
+import { areEqual, type Bytes } from "@coracle/evm";
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
@@ -40,9 +41,17 @@ export interface SettlementStatus {
 const SATOSHIS_PER_BTC = 1e8;
 const ATTEMPTS = 3;
 
+/** A sequencer that prunes asks for the ledger with every block. It has up to 400 transactions, and seldom changes. */
+let lastDecoded: { readonly bytes: Bytes; readonly ledger: CommitterLedger } | undefined;
+
 export function recordedLedger(records: Records): CommitterLedger | undefined {
   const recorded = records.get(recordNames.settlement);
-  return recorded && decodeLedger(recorded);
+  if (!recorded) return undefined;
+  if (!lastDecoded || !areEqual(lastDecoded.bytes, recorded)) {
+    const bytes = Uint8Array.from(recorded);
+    lastDecoded = { bytes, ledger: decodeLedger(bytes) };
+  }
+  return lastDecoded.ledger;
 }
 
 const lastSettledBatch = (ledger: CommitterLedger): bigint =>
