@@ -1,7 +1,8 @@
-import { statfsSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statfsSync } from "node:fs";
+import { tmpdir, totalmem } from "node:os";
+import { getHeapStatistics } from "node:v8";
 import { Registry } from "prom-client";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { type CapacityOptions, registerCapacityMetrics } from "../src/index.ts";
 
 function scraper(options: Omit<CapacityOptions, "prefix">) {
@@ -22,6 +23,16 @@ it("reports the used shares of the disk, the heap, the memory and a quota", asyn
     expect(ratio).toBeGreaterThan(0);
     expect(ratio).toBeLessThan(1);
   }
+});
+
+it.runIf(process.platform === "linux")("without a cgroup, a heap that has a flag is half of the memory", async () => {
+  using _ = vi.spyOn(process, "constrainedMemory").mockReturnValue(0);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("NODE_OPTIONS", "--max-old-space-size=512");
+  const limitBytes = Math.min(totalmem(), 2 * getHeapStatistics().heap_size_limit);
+  const { memory } = await scraper({})();
+  const usedBytes = 1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync("/proc/self/status", "latin1"))[1]);
+  expect((memory * limitBytes) / usedBytes).toBeCloseTo(1, 0);
 });
 
 it("a resource that can't be measured has no sample, also if it had one before", async () => {

@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { diskSpace } from "@coracle/base/disk";
+import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import { Gauge, type Registry } from "prom-client";
 import { withDeadline } from "../deadline.ts";
 
@@ -56,5 +57,8 @@ function heapRatio(): number {
 /** Only on Linux. The resident size would include mapped files, whose pages the kernel takes back when it needs them. */
 async function memoryRatio(): Promise<number> {
   const kibibytes = /^RssAnon:\s+(\d+)/m.exec(await readFile("/proc/self/status", "latin1"))?.[1];
-  return (Number(kibibytes) * 1024) / Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
+  // In a real container, a flag may give the heap less than half of the limit.
+  const containerBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
+  const limitBytes = containerBytes < totalmem() ? containerBytes : (memoryLimitBytes() ?? totalmem());
+  return (Number(kibibytes) * 1024) / limitBytes;
 }

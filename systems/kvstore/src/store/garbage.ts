@@ -5,7 +5,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { memoryLimitBytes } from "./row-cache-size.ts";
+import { memoryLimitBytes } from "@coracle/base/memory-limit";
 
 /** More than ordinary writes leave in one piece, so they never pay for a collection. */
 const COLLECT_AFTER_BYTES = 48 * 1024 * 1024;

@@ -1,5 +1,6 @@
 /** One LMDB table of rows, with its expiry index and a row cache. Change it only inside a transaction. */
 
+import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import { EMPTY } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
 import { expiryRange, indexKey } from "./expiry-index.ts";
@@ -12,7 +13,7 @@ import { chargeSteps } from "./meter.ts";
 import type { Overlay } from "./overlay.ts";
 import type { FileUse } from "./pages.ts";
 import { RowCache } from "./row-cache.ts";
-import { cacheBytesFor, memoryLimitBytes } from "./row-cache-size.ts";
+import { cacheBytesFor } from "./row-cache-size.ts";
 import { ScanCache } from "./scan-cache.ts";
 import { firstExpiryIn } from "./value.ts";
 

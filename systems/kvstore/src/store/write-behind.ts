@@ -22,6 +22,8 @@
  * and a table of their parts. A generation has the changes of all tables and says which table set is live. The rows of
  * a table set that is no longer live are removed between generations, some at a time.
  */
+
+import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { type Size, sumOf } from "./change-size.ts";
@@ -34,7 +36,6 @@ import type { LmdbWriter } from "./lmdb-writer.ts";
 import type { StoreMetadata } from "./meta-table.ts";
 import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
-import { memoryLimitBytes } from "./row-cache-size.ts";
 import { otherTableSet } from "./staged-restore.ts";
 import { maxTransactionChanges } from "./transaction-size.ts";
 
