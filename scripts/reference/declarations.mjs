@@ -39,6 +39,7 @@ async function metricsOf(system) {
   (await import("@coracle/pod")).registerCapacityMetrics(stub, { prefix: system });
   const integrity = sources("packages/pod").find(({ path }) => path === "integrity/metrics.ts");
   (await compiled(integrity)).registerIntegrityMetrics(stub, system, stub);
+  (await compiled({ home: "packages/pod", path: "integrity/readers.ts" })).registerReaderMetrics(stub, system);
   return [...rows].map(([name, rest]) => [code(name), ...rest]);
 }
 

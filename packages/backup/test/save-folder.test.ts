@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -33,4 +33,24 @@ it("saveFolder keeps a backup whole if another one fails in the same second", as
     return { label: "block-7" };
   });
   expect(await readdir(folder)).toEqual(["data"]);
+});
+
+it("saveFolder removes the draft of a killed backup, but none that is still written, and nothing else", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "coracle-backup-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const yesterday = new Date(Date.now() - 86_400_000);
+  const [dead, ...kept] = [
+    ".notes-20260101T000000Z-0123abcd.new",
+    ".notes-20260101T000000Z-4567abcd.new",
+    ".notes-mine.new",
+    "notes-20260101T000000Z-block-7",
+  ];
+  for (const name of [dead, ...kept]) {
+    await mkdir(join(parent, name));
+    await writeFile(join(parent, name, "data"), "x");
+    for (const file of name === kept[0] ? ["."] : [".", "data"])
+      await utimes(join(parent, name, file), yesterday, yesterday);
+  }
+  const { folder } = await saveFolder(parent, "notes", async () => ({ label: "block-8" }));
+  expect((await readdir(parent)).sort()).toEqual([...kept, basename(folder)].sort());
 });

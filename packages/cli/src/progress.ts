@@ -18,10 +18,10 @@ const PLAIN_PROGRESS_MS = 2000;
 
 /** Wraps a step's `report` for details that change often. */
 export function throttled(report: (detail: string) => void): (detail: string) => void {
-  let shownAt = performance.now();
+  let shown = { detail: "", at: performance.now() };
   return (detail) => {
-    if (!isLive() && performance.now() - shownAt < PLAIN_PROGRESS_MS) return;
-    shownAt = performance.now();
+    if (detail === shown.detail || (!isLive() && performance.now() - shown.at < PLAIN_PROGRESS_MS)) return;
+    shown = { detail, at: performance.now() };
     report(detail);
   };
 }

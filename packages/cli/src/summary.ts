@@ -6,6 +6,7 @@ import { isPodReady, nameOf } from "@coracle/kube";
 import { type ShardsReport, shardOfPod } from "@coracle/kube/shards";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
+import { restoreJobWarnings } from "./backups/jobs.ts";
 import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";
 import { officialConfig } from "./connect.ts";
 import { dataPodsOf } from "./data-pods.ts";
@@ -154,6 +155,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(backups && { backups }),
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
+      ...(await restoreJobWarnings(deployment)),
       ...listedIn(pods, "warnings"),
       ...metricWarnings,
       ...witnessWarnings(witnesses),

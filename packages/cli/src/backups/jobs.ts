@@ -5,6 +5,7 @@ import { type BackupContext, JSON_LINES_VARIABLE, olderReplacedIn, parsePodLine 
 import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { ignoring, readLog, trueCondition } from "../objects.ts";
 import type { System } from "../systems.ts";
@@ -62,6 +63,22 @@ export async function listByJob(context: BackupContext, rule: RestoreRule): Prom
   return (JSON.parse(line) as string[]).filter((name) => name.endsWith(".kvbackup"));
 }
 
+/** A restore's Job goes on if the command that made it is interrupted. */
+export async function restoreJobWarnings(deployment: SystemDeployment): Promise<string[]> {
+  const { kube, system } = deployment;
+  if (!system.restore) return [];
+  const [namespace, prefix] = [namespaceOf(deployment), `${system.restore.cronJob}-restore-`];
+  const found = await kube.list(jobs, { namespace }).catch(ignoring("forbidden"));
+  return (found?.items ?? [])
+    .filter((job) => job.metadata?.generateName === prefix && !isFinished(job))
+    .map(
+      (job) =>
+        `job/${nameOf(job)} is restoring a backup, and will replace all data. Keep clients away until it has ended.`,
+    );
+}
+
+const isFinished = (job: Job): boolean => Boolean(trueCondition(job, "Complete") ?? trueCondition(job, "Failed"));
+
 type ContainerChange = (container: Container, pod: PodSpec) => Partial<Container>;
 
 async function runJob(
@@ -85,11 +102,9 @@ async function deleteFinished({ kube, namespace }: BackupContext, cronJob: strin
   const isLeftOver = ({ metadata, spec }: Job): boolean =>
     [`${cronJob}-backup-`, `${cronJob}-restore-`].includes(metadata?.generateName ?? "") &&
     spec?.ttlSecondsAfterFinished === undefined;
-  for (const job of (await kube.list(jobs, { namespace })).items) {
-    const isFinished = trueCondition(job, "Complete") ?? trueCondition(job, "Failed");
-    if (isFinished && (nameOf(job) === own || isLeftOver(job)))
+  for (const job of (await kube.list(jobs, { namespace })).items)
+    if (isFinished(job) && (nameOf(job) === own || isLeftOver(job)))
       await kube.delete(jobs, nameOf(job), { namespace, propagation: "Background" }).catch(ignoring("not-found"));
-  }
 }
 
 /** The job makes a single attempt. If a restore fails, it reports why, and the user decides what to do next. */

@@ -15,7 +15,7 @@ import { findLosses, lossesText } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes } from "../losses/retain.ts";
 import { timeoutOption } from "../options.ts";
-import { runStep } from "../progress.ts";
+import { adviseOnInterrupt, runStep } from "../progress.ts";
 import { inventoryOf, isClaim } from "../removal/inventory.ts";
 import { findSystem } from "../systems.ts";
 import { witnessesOf } from "../witness.ts";
@@ -48,7 +48,10 @@ export async function replaceDisk(call: CommandContext, [name = "", member = ""]
   }
   const kept = losses.length === 0 ? [] : await keep(call, context, disk, losses);
   if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
-  await runStep(`Replace ${target}`, (log) => replace(call, withLog(context, log), disk));
+  const advice = `If ${member} has its new disk, it catches up by itself. If coracle status does not show it ready later, run the same command again.`;
+  await adviseOnInterrupt(advice, () =>
+    runStep(`Replace ${target}`, (log) => replace(call, withLog(context, log), disk)),
+  );
   output.result({ ...report, losses, kept }, () => `${member} is ready again, on a new disk.`);
 }
 

@@ -21,7 +21,8 @@ import type { CommandContext, OptionValues } from "./types.ts";
 
 const UNCHANGED = "Nothing was changed.";
 const INTERRUPTED_RESTORE = "The restore may be unfinished. Keep clients away, and run the same command again.";
-const INTERRUPTED_JOB = "If the restore's Job has started, it goes on. Keep clients away until it has ended.";
+const INTERRUPTED_JOB =
+  "If the restore's Job has started, it goes on. Keep clients away for as long as coracle status names it.";
 
 export async function restore(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
   const system = await findSystemWithBackups(name);

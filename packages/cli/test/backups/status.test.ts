@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { restoreJobWarnings } from "../../src/backups/jobs.ts";
 import { backupStatusOf, statusFrom } from "../../src/backups/status.ts";
 import { backupHealthOf } from "../../src/dashboard/health.ts";
 
@@ -28,4 +29,15 @@ it("backups are unknown, and not absent, while the agent has no pod", async () =
   const kube = { get: async () => ({}), list: async () => ({ items: [] }) };
   const deployment = { kube, system: { name: "mezo", backupAgent: "a" }, items: [], namespaces: [] };
   expect(await backupStatusOf(deployment)).toEqual({ state: "unknown", problem: "mezo-backup-agent has no pod" });
+});
+
+it("status warns of a restore's Job until it has ended", async () => {
+  const job = (verb: string, end?: string) => ({
+    metadata: { generateName: `nightly-${verb}-`, name: `nightly-${verb}-${end ?? "running"}` },
+    status: { conditions: end ? [{ type: end, status: "True" }] : [] },
+  });
+  const items = [job("backup"), job("restore", "Complete"), job("restore", "Failed"), job("restore")];
+  const system = { name: "kvstore", restore: { cronJob: "nightly" } };
+  const deployment = { kube: { list: async () => ({ items }) }, system, items: [], namespaces: [] };
+  expect(await restoreJobWarnings(deployment)).toEqual([expect.stringContaining("job/nightly-restore-running is")]);
 });

@@ -123,7 +123,7 @@ class Monitor implements IntegrityMonitor {
         this.#intactAt = undefined;
         source.onDamage(damage);
       } else if (signal.aborted) return;
-      else logger.warn("the data could not be checked", { error });
+      else logger.warn("the data could not be checked", { reason: messageOf(error) });
       this.#lastCheck = { number, failure: damage?.problem ?? messageOf(error), damage };
     }
   }
