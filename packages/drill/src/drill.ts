@@ -31,7 +31,6 @@ import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
 import { UNMEASURED_ROUND_TRIP_MS } from "./time-limit.ts";
 import { checkHistory } from "./verdict.ts";
-import { withEarlier } from "./workload-report.ts";
 import { accessAt, chooseWorkloads, startWorkloads } from "./workload-run.ts";
 
 export interface RunDrillOptions {
@@ -120,8 +119,6 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       ...load,
       workloads: options.plugin.workloads ?? {},
       chosen,
-      prefix: load.prefix + ((isDefault && options.plugin.shards?.firstShardTag) || ""),
-      isBursting: running.isBursting,
       access: accessAt(options.context, members, options.plugin.workloadPort),
       seed: options.seed,
       now: () => recorder.now(),
@@ -151,7 +148,6 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
-    const ofWorkloads = workloads.facts();
     const facts = {
       system,
       cluster,
@@ -178,8 +174,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
           unread: [],
           noVerdict: beforeFaultMessage(unreadSentences(unread).join(""), recorder.commonestError()),
         }),
-      ...ofWorkloads,
-      workloads: withEarlier(ofWorkloads.workloads, earlier?.workloads),
+      ...workloads.facts(),
       ...earlyEnd,
     };
     return concludeReport(facts);

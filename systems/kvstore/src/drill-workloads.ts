@@ -20,11 +20,10 @@ export const workloads = redisWorkloads({
   },
 });
 
-/** Every second connection begins with any member, so that a deposed primary is asked too. */
+/** Begins with any member, so that a deposed primary is asked too. */
 async function open(access: Access, { key, turn, timeoutMs, signal }: Dial): Promise<Link<RedisCall>> {
   const members = access.members();
-  const leader = members.find(({ name }) => name === access.leader?.());
-  let member = (turn % 2 === 0 && leader) || members[Math.floor(turn / 2) % members.length];
+  let member = members[turn % members.length];
   for (let left = MAX_REDIRECTIONS; member; left--) {
     try {
       // The drill has its own limit for each call, which allows for blocking commands.

@@ -30,8 +30,6 @@ const KINDS = [
   "missed-event",
   "duplicate-event",
   "reordered-events",
-  "silent-watch",
-  "wrong-result",
   "damaged-data",
   "did-not-recover",
 ] as const;
