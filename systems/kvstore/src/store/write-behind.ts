@@ -22,7 +22,6 @@
  * and a table of their parts. A generation has the changes of all tables and says which table set is live. The rows of
  * a table set that is no longer live are removed between generations, some at a time.
  */
-
 import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
