@@ -29,12 +29,20 @@ export const COPY_NAME = Buffer.from("coracle chain");
 export const COPY_VERSION = 1n;
 /** Sender and receiver each check a chunk of the state in one step. This is about 1,000 slots, or 50 ms. */
 const STATE_CHUNK_BYTES = 64 << 10;
+/** With `releasesState`: one chunk is read ahead for so many blocks, and up to 32 MiB wait in memory. */
+const BLOCKS_PER_CHUNK = 16;
+const MAX_CHUNKS_AHEAD = 512;
 
 export interface CopyOptions {
   /** How many of the newest blocks to copy. Default: all. Contracts can ask for the hashes of the last 256. */
   readonly blocks?: number | undefined;
   /** Leaves out the whole blocks up to this height, which must be below the newest. `completeCopy` puts them back. */
   readonly after?: number | undefined;
+  /**
+   * Reads the state between the first blocks, and releases its pages. Otherwise its file grows with each new block for
+   * as long as the old ones take. `items` must not be called again then.
+   */
+  readonly releasesState?: boolean | undefined;
 }
 
 export interface ChainCopy {
@@ -75,14 +83,34 @@ export function openCopy(dir: string): ChainCopy {
       if (!item) throw store.file.damaged("a block is missing");
       return encodeRlp(item);
     },
-    *items({ blocks = Number.POSITIVE_INFINITY, after = 0 } = {}) {
+    *items({ blocks = Number.POSITIVE_INFINITY, after = 0, releasesState = false } = {}) {
       yield encodeRlp([COPY_NAME, COPY_VERSION]);
-      yield* after > 0 ? itemsAround(store, head.block, after) : blockItems(store, head.block.hash, blocks);
-      yield* stateItems(disk.file, states.snapshot(head.root, STATE_CHUNK_BYTES), head);
+      const history = after > 0 ? itemsAround(store, head.block, after) : blockItems(store, head.block.hash, blocks);
+      const state = stateItems(disk.file, states.snapshot(head.root, STATE_CHUNK_BYTES), head);
+      yield* withState(history, state, releasesState ? () => states.refresh() : undefined);
       yield encodeRlp([]);
     },
     close: async () => void (await Promise.all([store.close(), states.close()])),
   };
+}
+
+/** The blocks, and then the state. With `release`, the state is read ahead, and that is called once it is whole. */
+function* withState(blocks: Iterable<Bytes>, state: Generator<Bytes>, release?: () => void): Generator<Bytes> {
+  const ahead: Bytes[] = [];
+  let count = 0;
+  try {
+    for (const item of blocks) {
+      yield item;
+      if (!release || ++count % BLOCKS_PER_CHUNK !== 0 || ahead.length === MAX_CHUNKS_AHEAD) continue;
+      const { done, value } = state.next();
+      if (done) release();
+      else ahead.push(value);
+    }
+    yield* ahead;
+    yield* state;
+  } finally {
+    state.return(undefined);
+  }
 }
 
 function bodyAt(store: ChainStore, height: number): [block: Bytes, receipts: Bytes] | undefined {

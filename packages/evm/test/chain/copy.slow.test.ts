@@ -1,5 +1,6 @@
-import { createReadStream } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as timerTurn } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
 import type { Chain } from "../../src/chain/chain.ts";
@@ -66,6 +67,32 @@ it("a chain restored from a copy has all blocks, receipts and transactions, and 
   expect(next).toEqual(mineTransfers(chain, 1)[0]);
   await close(chain);
   expectSame(await chainAt("copy"));
+});
+
+it("a copy that releases the state has the same bytes, and its file stops growing while the blocks are read", async () => {
+  const growthWith = async (releasesState: boolean) => {
+    const chain = await chainAt(`releases-${releasesState}`, { isTemporary: true, history: 4 });
+    const dir = join(place.path, `releases-${releasesState}`);
+    mineTransfers(chain, BLOCKS);
+    await chain.flush();
+    const copy = openCopy(dir);
+    const expected = Buffer.concat([...copy.items()]);
+    const items = copy.items({ releasesState });
+    const first = Array.from({ length: BLOCKS - 10 }, () => items.next().value);
+    const sizeBytes = () => statSync(join(dir, "state/data.mdb")).blocks * 512;
+    const before = sizeBytes();
+    for (let block = 0; block < 100; block++) {
+      // lmdb ends its read transactions by a timer.
+      await timerTurn(1);
+      mineTransfers(chain, 1);
+      await chain.flush();
+    }
+    expect(Buffer.concat([...first, ...items]).equals(expected)).toBe(true);
+    await copy.close();
+    return sizeBytes() - before;
+  };
+  const [released, held] = [await growthWith(true), await growthWith(false)];
+  expect(released).toBeLessThan(held / 4);
 });
 
 it("a worker thread copies the newest blocks and the state while the chain grows", async () => {

@@ -46,7 +46,9 @@ export async function writeCopy(home: Home, output: Writable, part: PartFlags = 
   if (!ignoresDamage() && after === 0 && !part.blocks) await checkChainFiles(join(data, "evm"));
   const copy = openCopy(join(data, "evm"));
   try {
-    const chunks = part.blocks ? serveBlocks(blocksOfCopy(copy), part.blocks) : copy.items({ after });
+    const chunks = part.blocks
+      ? serveBlocks(blocksOfCopy(copy), part.blocks)
+      : copy.items({ after, releasesState: true });
     await whileReading({ owner: "The backup", files: copy.files }, chunks, async (items, signal) => {
       for await (const item of items) if (!output.write(item)) await once(output, "drain", { signal });
     });

@@ -70,7 +70,7 @@ export function sealsFrom({ records }: Pick<FeedSource, "records">, from: bigint
 
 async function* throttled(copy: ChainCopy): AsyncGenerator<Bytes> {
   let [workedMs, resumedAt] = [0, performance.now()];
-  for (const item of copy.items()) {
+  for (const item of copy.items({ releasesState: true })) {
     workedMs += performance.now() - resumedAt;
     yield item;
     if (workedMs >= WORK_SLICE_MS) {

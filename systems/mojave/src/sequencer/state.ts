@@ -249,7 +249,7 @@ export class SequencerState implements StateMachine {
         hasFloor: records.get(recordNames.minVersion) !== undefined,
         waiting: this.#pooledTransactions,
         records: withCheckpoints(stored, checkpoints.pieces),
-        chain: copy.items({ after }),
+        chain: copy.items({ after, releasesState: true }),
       });
       return { at, chunks: watchStream({ owner, files: copy.files }, parts, release) };
     } catch (error) {
