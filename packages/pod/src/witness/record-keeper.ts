@@ -124,7 +124,9 @@ export class RecordKeeper {
     if (!disk || this.#state !== "open" || this.problem !== undefined) return false;
     const isFirstData = disk.position > 0 && !this.#known?.record?.position;
     const isOther = disk.store !== before?.store || String(disk.holds) !== String(before.holds);
-    return isFirstData || isOther || this.#hasGoneBack(disk);
+    const decision = this.#known && decide(disk, this.#known.record, this.#known.location);
+    const isRestore = decision?.kind === "begin" && decision.origin === "restore";
+    return isFirstData || isOther || isRestore || this.#hasGoneBack(disk);
   }
 
   #hasGoneBack({ position }: DiskState): boolean {

@@ -180,6 +180,18 @@ test("each restore into a new store begins a history, and the disks of an earlie
   expect((await cluster.start(at(8, { store: "c", isRestored: true }))).serves()).toBe(false);
 });
 
+test("a restore is recorded within a second, also if a probe has let the member serve first", async () => {
+  const cluster = await clusterAt(at(70));
+  const member = await cluster.start(at(0, { store: "b" }));
+  member.disk = at(9, { store: "b", isRestored: true });
+  expect(member.serves()).toBe(true);
+  await cluster.pass(1, member);
+  expect(cluster.record).toMatchObject({ store: "b", origin: "restore" });
+  member.disk = { ...member.disk, position: 11 };
+  await member.keeper.finish();
+  expect((await cluster.start(at(9, { store: "b", isRestored: true }))).serves()).toBe(false);
+});
+
 test("a restore that keeps the id counts once, even if the clock of its machine is ahead", async () => {
   const cluster = await clusterAt(at(70));
   const restored = at(40, { restoredAtMs: cluster.nowMs + 60_000 });
