@@ -241,7 +241,7 @@ export const commands: readonly CommandDefinition[] = [
       { flags: "--yes", description: "do not ask" },
       {
         flags: "--timeout <seconds>",
-        description: "how long to wait for the member, unless it reports that its copy grows (default 600)",
+        description: "how long to wait for a member that copies no data and gains no blocks (default 600)",
       },
     ],
     examples: ["coracle replace-disk kvstore kvstore-1", "coracle replace-disk whitewater whitewater-2 --dry-run"],
