@@ -4,11 +4,13 @@
  * fork: a store of their own, which names its parent and how much of it they share.
  */
 import { compareWithWitness } from "@coracle/pod";
+import { allShards } from "../catalogue/coverage.ts";
 import { claimedAtMs, isRestoredSinceBackup, lastRestore, lastSeenMs, placeOf } from "../catalogue/lineage.ts";
 import { listSegments, loadCatalogue, loadStores } from "../catalogue/load.ts";
 import type { Branch, Catalogue, Tip } from "../catalogue/types.ts";
 import { DivergedError, isDiverged } from "../errors.ts";
-import { diskIdOf, forkName, recordKey, storeRoot } from "../format/names.ts";
+import { diskIdOf, forkName, recordKey, shardSetKey, storeRoot } from "../format/names.ts";
+import { noBytes } from "../format/objects.ts";
 import { encodeRecord, type ParentRecord } from "../format/records.ts";
 import { fingerprintOf, isElsewhere, type Location } from "../location.ts";
 import type { BaseFacts } from "../source.ts";
@@ -141,6 +143,7 @@ async function fork(
     if (family.some((each) => each.store === store)) continue;
     await recordParent(context, store, { ...parent, reason: hasLeft ? departure.reason : own ? "behind" : "copy" });
     if (own) await passOnRestore(context, own, store);
+    await passOnShards(context, family, store, sighting);
     return store;
   }
 }
@@ -151,6 +154,17 @@ async function passOnRestore(context: ClaimContext, parent: Catalogue, fork: str
   if (!restore || restore.atMs < lastSeenMs(parent)) return;
   const { reason, store, untilMs, shard } = restore;
   await recordParent(context, fork, { reason, store, untilMs, shard }, context.runtime.wallMs() + 1);
+}
+
+/**
+ * A fork may archive its shards' logs from their beginning. It must not offer those early moments without the shards
+ * that have been removed since, so it records that they may have existed until its members were first seen.
+ */
+async function passOnShards(context: ClaimContext, family: readonly Catalogue[], fork: string, { shards }: Sighting) {
+  const all = [...new Set([...shards, ...family.flatMap(allShards)])].sort((a, b) => a - b);
+  if (all.length === shards.length) return;
+  const key = shardSetKey(storeRoot(context.system, fork), { shards: all, timeMs: 0, sinceMs: 0 });
+  await context.destination.put(key, noBytes, context.signal);
 }
 
 /** The last archived moment of a shard that the members' log passes through, or 0 if it can't show any. */

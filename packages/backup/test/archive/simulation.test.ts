@@ -13,7 +13,7 @@ import type { LogEntry } from "../../src/source.ts";
 import { replay, type ToyShard, type ToyStore, valuesOf } from "./toy.ts";
 import { every, HOME, World } from "./world.ts";
 
-const FAILED_SEEDS = [10, 36];
+const FAILED_SEEDS = [6, 10, 36];
 const STEPS = 300;
 const RETENTION_MS = 40_000;
 const LIMITS = { segmentsPerMerge: 3 };
