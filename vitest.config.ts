@@ -3,6 +3,7 @@ import { BriefReporter } from "./packages/testing/vitest/brief.ts";
 import { compiledSources } from "./packages/testing/vitest/compiled.ts";
 import { LongestFirst, resultsReporter } from "./packages/testing/vitest/durations.ts";
 
+const { QUICK_RUN, TEST_RESULTS } = process.env;
 const FOLDERS = "{packages/*/test,systems/*/test,scripts/test,docs/examples}";
 const END_TO_END = "packages/cli/test/e2e/**/*.test.ts";
 const PACKING = "packages/cli/test/installed.long.test.ts";
@@ -51,8 +52,12 @@ export default defineConfig(({ mode }) => ({
     globalSetup: ["announce", "leaks", "crashes"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
     sequence: { sequencer: LongestFirst },
-    ...(process.env.TEST_RESULTS && { reporters: ["default", resultsReporter(process.env.TEST_RESULTS)] }),
-    ...(process.env.QUICK_RUN && { reporters: [new BriefReporter()] }),
+    ...((TEST_RESULTS || QUICK_RUN) && {
+      reporters: [
+        QUICK_RUN ? new BriefReporter() : "default",
+        ...(TEST_RESULTS ? [resultsReporter(TEST_RESULTS)] : []),
+      ],
+    }),
     projects: Object.entries(kinds).map(([name, kind]) => ({
       plugins: mode === "compiled" ? [compiledSources()] : [],
       test: {

@@ -172,7 +172,7 @@ if (options["dry-run"]) {
 if (names.length === 0 && part === 1) {
   measured.steps.build = elapsedSeconds();
   for (const [name, step] of Object.entries(STEPS)) {
-    const seconds = await runPart(name, step);
+    const seconds = await runPart(name, () => step(failed));
     if (seconds !== undefined) measured.steps[name] = seconds;
   }
 }

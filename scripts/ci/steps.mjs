@@ -8,11 +8,15 @@ import { root } from "../build/workspaces.mjs";
 
 const STATE_TESTS = "ethereum-state-tests.tar.xz";
 
-/** What every run does after the build, in this order. */
+/**
+ * What every run does after the build, in this order. A step may add to `failed` what the summary should name.
+ *
+ * @type {Record<string, (failed: string[]) => boolean | undefined>}
+ */
 export const STEPS = {
   check: () => run("npm", ["run", "check"]),
   vectors: runVectors,
-  "npm test": () => run("npm", ["test"]),
+  "npm test": runQuickTests,
 };
 
 /**
@@ -67,17 +71,29 @@ function runVectors() {
   return results.every(Boolean);
 }
 
+/** @param {string[]} failed */
+function runQuickTests(failed) {
+  const { hasPassed, results } = runTests(["test"]);
+  const paths = [...results].flatMap(([path, result]) => (result.hasPassed ? [] : `${path}, in npm test`));
+  const outside = "npm test, but in no test: look for an unhandled error, a crashed process or leftovers";
+  if (!hasPassed) failed.push(...(paths.length > 0 ? paths : [outside]));
+  return hasPassed;
+}
+
+/** @param {readonly string[]} paths */
+export const runLongTests = (paths) => runTests(["run", "--silent", "test:long", "--", ...paths]);
+
 /**
- * Runs these long tests. `results` lacks a file whose process has crashed.
+ * `results` lacks a file whose process has crashed.
  *
- * @param {readonly string[]} paths
+ * @param {readonly string[]} args Of npm.
  * @returns {{ hasPassed: boolean, results: Map<string, { seconds: number, hasPassed: boolean }> }}
  */
-export const runLongTests = (paths) =>
+const runTests = (args) =>
   inTempFolder((folder) => {
     const file = join(folder, "results");
     writeFileSync(file, "");
-    const hasPassed = run("npm", ["run", "--silent", "test:long", "--", ...paths], { TEST_RESULTS: file });
+    const hasPassed = run("npm", args, { TEST_RESULTS: file });
     const lines = readFileSync(file, "utf8").split("\n").filter(Boolean);
     return { hasPassed, results: new Map(lines.map((line) => JSON.parse(line))) };
   });
