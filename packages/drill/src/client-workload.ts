@@ -54,6 +54,14 @@ export interface DrillWorkload<In extends WorkloadInput = WorkloadInput, Out = u
   readonly leftOut?: Readonly<Record<string, string>>;
   /** Whether the service keeps its promise only while its clocks are right. The workload then ends at a clock fault. */
   needsClocks?(access: Access): boolean;
+  /** Whether its clients always send as often as the others do around a fault. */
+  readonly isFrequent?: boolean;
+  /** The length of a round, which bounds its history. Default: 30 s. */
+  readonly roundMs?: number;
+  /** Whether an answer shows the operation at work, which an empty pop does not. Only such count as covered. */
+  isTelling?(operation: WorkloadOperation<In, Out>): boolean;
+  /** How the evidence shows a request. Default: the operation's name, and the rest of its input. */
+  describe?(input: In): string;
   plan(round: Round): RoundPlan<In, Out>;
   /** `number` counts the workload's clients. */
   connect(access: Access, number: number): WorkloadClient<In, Out>;

@@ -1,12 +1,14 @@
 /** What a drill has tested and what it has not, so that a pass is not taken for more than it shows. */
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
+import type { OperationCounts } from "./recorder.ts";
+import type { WorkloadReport } from "./workload-report.ts";
 
 /** What the rounds before the reported one have shown, in a drill with a duration. All of them have passed. */
 export interface EarlierRounds {
   readonly rounds: number;
-  /** Acknowledged and checked. */
-  readonly writes: number;
+  readonly operations: Readonly<OperationCounts>;
+  readonly workloads: readonly WorkloadReport[];
   readonly failovers: number;
   /** Those that took full effect. */
   readonly faults: readonly FaultName[];
@@ -64,13 +66,25 @@ const effectiveFaults = ({ faults, earlier }: FaultsRun): FaultName[] => [
   ...new Set([...(earlier?.faults ?? []), ...faults.flatMap(({ fault, untried }) => (untried ? [] : [fault]))]),
 ];
 
-/** Adds a round to those before it. */
-export const tallyOf = (run: FaultsRun & { readonly operations: { readonly writes: number } }): EarlierRounds => ({
-  rounds: (run.earlier?.rounds ?? 0) + 1,
-  writes: (run.earlier?.writes ?? 0) + run.operations.writes,
-  failovers: failoversOf(run),
-  faults: effectiveFaults(run),
-});
+type RoundReport = FaultsRun & Pick<EarlierRounds, "operations"> & Partial<Pick<EarlierRounds, "workloads">>;
+
+/** Adds a round to those before it. Its `workloads` include theirs already. */
+export function tallyOf(run: RoundReport): EarlierRounds {
+  const { earlier, workloads = [] } = run;
+  const total = (kind: keyof OperationCounts): number => (earlier?.operations[kind] ?? 0) + run.operations[kind];
+  return {
+    rounds: (earlier?.rounds ?? 0) + 1,
+    operations: {
+      reads: total("reads"),
+      writes: total("writes"),
+      refused: total("refused"),
+      unknown: total("unknown"),
+    },
+    workloads,
+    failovers: failoversOf(run),
+    faults: effectiveFaults(run),
+  };
+}
 
 function untestedClasses(run: FaultsRun): string[] {
   const effective = effectiveFaults(run);

@@ -31,6 +31,7 @@ import type { DataChecks } from "./storage/data-watch.ts";
 import { followTerms } from "./terms.ts";
 import { UNMEASURED_ROUND_TRIP_MS } from "./time-limit.ts";
 import { checkHistory } from "./verdict.ts";
+import { withEarlier } from "./workload-report.ts";
 import { accessAt, chooseWorkloads, startWorkloads } from "./workload-run.ts";
 
 export interface RunDrillOptions {
@@ -119,6 +120,8 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       ...load,
       workloads: options.plugin.workloads ?? {},
       chosen,
+      prefix: load.prefix + ((isDefault && options.plugin.shards?.firstShardTag) || ""),
+      isBursting: running.isBursting,
       access: accessAt(options.context, members, options.plugin.workloadPort),
       seed: options.seed,
       now: () => recorder.now(),
@@ -148,6 +151,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
+    const ofWorkloads = workloads.facts();
     const facts = {
       system,
       cluster,
@@ -174,7 +178,8 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
           unread: [],
           noVerdict: beforeFaultMessage(unreadSentences(unread).join(""), recorder.commonestError()),
         }),
-      ...workloads.facts(),
+      ...ofWorkloads,
+      workloads: withEarlier(ofWorkloads.workloads, earlier?.workloads),
       ...earlyEnd,
     };
     return concludeReport(facts);

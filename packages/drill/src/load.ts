@@ -53,6 +53,7 @@ export interface LoadOptions<State, In, Out> {
 export interface Load {
   /** Lets a light load run at full speed for that long, so that a fault meets operations in flight. */
   burst(forMs: number): void;
+  isBursting(): boolean;
   /** Reads a sample of all written keys at the leader. The next failover could hide what this one has lost. */
   audit(): Promise<void>;
   /** Whether the history is not linearizable, however the operations in flight end. Checks only keys with new ones. */
@@ -77,6 +78,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   let isStopping = false;
   let burstEndsAt = 0;
   let checkedCount = 0;
+  const isBursting = (): boolean => recorder.now() < burstEndsAt;
   const noteAnswer = (call: Operation<In, Out>, isWrite: boolean, output: Out): void => {
     seenEarly.delete(call);
     if (isWrite) writtenKeys.push(call.key);
@@ -105,18 +107,14 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
       client?.close();
     }
   };
-  const roles = rolesOf(options, {
-    writesInFlight,
-    seenEarly,
-    writtenKeys,
-    isBursting: () => recorder.now() < burstEndsAt,
-  });
+  const roles = rolesOf(options, { writesInFlight, seenEarly, writtenKeys, isBursting });
   // An unhandled rejection would end the process with a fault still in force, so a plug-in's error waits for `stop`.
   const running = Promise.allSettled(roles.map((role) => run(role, random.fork())));
   return {
     burst(forMs) {
       burstEndsAt = Math.max(burstEndsAt, recorder.now() + forMs);
     },
+    isBursting,
     audit: () => auditLeader(options),
     hasAnomaly() {
       const keys = new Set(recorder.history.slice(checkedCount).map(({ key }) => key));

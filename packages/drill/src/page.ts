@@ -1,7 +1,7 @@
 /** Renders a drill's report as a self-contained HTML page: the evidence, the verdict, the plot and the faults. */
 
 import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
-import { failoversOf, skippedOf, withoutFailover } from "./coverage.ts";
+import { failoversOf, skippedOf, tallyOf, withoutFailover } from "./coverage.ts";
 import { anomalyTitle, EVIDENCE_HEAD, evidenceRows } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { escapeMarkup } from "./markup.ts";
@@ -104,7 +104,8 @@ function factsOf({ cluster, startedAt, durationMs, clients, seed, mix }: DrillRe
 }
 
 function tiles(report: DrillReport): string {
-  const { operations, downtime } = report;
+  const { downtime } = report;
+  const { operations } = tallyOf(report);
   const facts: readonly (readonly [string, string])[] = [
     ["Acknowledged writes", String(operations.writes)],
     ["Lost", lostCount(report)],

@@ -113,6 +113,8 @@ export interface HeavyWork {
 /** What the fault `reshard` needs. All keys begin with `prefix`. */
 export interface ShardsPlugin {
   readonly rule: ShardsRule;
+  /** A hash tag whose keys are in shard 0. The default plan's faults hit that shard, so its workloads run there. */
+  readonly firstShardTag?: string;
   /** Writes many keys. The returned function verifies and deletes them, and resolves with a problem, if any. */
   fill(access: Access, prefix: string): Promise<() => Promise<string | undefined>>;
   /** Asks every primary again and again to increment the same counters. Returns the function that ends this. */

@@ -146,8 +146,8 @@ export function verdictOf(report: DrillReport): string {
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
   const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
   const limit = failoversOf(report) > 0 ? "" : " But no failover took place, so none is shown to be safe.";
-  const { writes, rounds } = tallyOf(report);
-  const checked = `${writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}`;
+  const { operations, rounds } = tallyOf(report);
+  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}`;
   const untried = skippedOf(report).join(", ");
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`

@@ -1,6 +1,6 @@
 /** Formats a drill's report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
-import { coverageOf, isFailover, targetText, withoutFailover } from "./coverage.ts";
+import { coverageOf, isFailover, tallyOf, targetText, withoutFailover } from "./coverage.ts";
 import { evidenceText, sinceFaultText } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { peakMemoryText } from "./peak-memory.ts";
@@ -11,7 +11,8 @@ import { operationCoverage } from "./workload-report.ts";
 export const formatMs = (value: number | undefined): string => (value === undefined ? "-" : `${Math.round(value)} ms`);
 
 export function summaryOf(report: DrillReport): string {
-  const { operations, faults, skipped, downtime, anomalies = [] } = report;
+  const { faults, skipped, downtime, anomalies = [] } = report;
+  const { operations } = tallyOf(report);
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
     ...anomalies.flatMap((anomaly) => [evidenceText(report, anomaly), ""]),

@@ -26,3 +26,10 @@ export function backoffMs(failuresInARow: number, { roundTripMs = 0 }: Measured,
   const longestMs = Math.min(FIRST_BACKOFF_MS * 2 ** (failuresInARow - 1), ceilingMs);
   return Math.max(FIRST_BACKOFF_MS, (longestMs * (1 + random)) / 2);
 }
+
+/** The default drill does not measure downtimes exactly, so its clients back off as if they had failed more often. */
+const LIGHT_FAILURE_WEIGHT = 4;
+
+/** Like `backoffMs`, for a light load. That also rests for two round trips, so it shrinks on a machine short of CPU time. */
+export const lightPauseMs = (failuresInARow: number, measured: Measured, random: number): number =>
+  Math.max(backoffMs(LIGHT_FAILURE_WEIGHT * failuresInARow, measured, random), 2 * (measured.roundTripMs ?? 0));

@@ -4,7 +4,7 @@ import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
 export interface OperationCoverage {
   /** Such as `BLPOP`. */
   readonly name: string;
-  /** How many were acknowledged, in rounds that were checked to their end. */
+  /** How many were acknowledged and took effect, in rounds that were checked to their end. */
   readonly checked: number;
   /** Why none was. */
   readonly reason?: string;
@@ -17,6 +17,17 @@ export interface WorkloadReport {
   readonly operations: readonly OperationCoverage[];
   readonly anomalies: readonly Anomaly[];
 }
+
+/** Adds what earlier rounds of the drill have covered. */
+export const withEarlier = (reports: readonly WorkloadReport[], earlier: readonly WorkloadReport[] = []) =>
+  reports.map((report): WorkloadReport => {
+    const before = earlier.find(({ name }) => name === report.name)?.operations ?? [];
+    const operations = report.operations.map((operation) => {
+      const checked = operation.checked + (before.find(({ name }) => name === operation.name)?.checked ?? 0);
+      return checked > 0 ? { name: operation.name, checked } : operation;
+    });
+    return { ...report, operations };
+  });
 
 export const workloadViolations = (reports: readonly WorkloadReport[] = []): string[] =>
   reports

@@ -9,15 +9,18 @@ import type { DrillContext } from "./context.ts";
 import { DrillError } from "./errors.ts";
 import type { Members } from "./members.ts";
 import type { Access, DrillPlugin, Member } from "./plugin.ts";
+import { backoffMs, lightPauseMs } from "./time-limit.ts";
 import { reasonOf } from "./wait.ts";
 import type { OperationCoverage, WorkloadReport } from "./workload-report.ts";
 
 /** All clients of a workload send at the same ticks, so that a light load still has conflicts. */
-const TICK_MS = 400;
+const TICK_MS = 100;
+/** Between the faults, they send only at one of so many ticks. */
+const QUIET_TICKS = 4;
 const JITTER_MS = 5;
 /** It bounds a history, and with it the memory, the sizes of values, and the time of a check. */
 const ROUND_MS = 30_000;
-const FINISH_TICK_MS = 150;
+const FINISH_TICK_MS = 50;
 const FINISH_TIMEOUT_MS = 30_000;
 const CLEAN_UP_TRIES = 2;
 const MAX_REASON_LENGTH = 160;
@@ -36,6 +39,8 @@ export interface WorkloadRunOptions {
   now(): number;
   /** Whether a fault has begun to change a member's wall clock. */
   hasChangedClock(): boolean;
+  /** Whether the load runs at full speed for the moment, so that a fault meets operations in flight. */
+  isBursting?(): boolean;
   /** Ends the rounds without their final reads. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -162,7 +167,7 @@ class Runner {
     const reason =
       this.#whyEnded() ??
       this.#leftOut.get(op) ??
-      (failure ? `the last attempt failed: ${failure}` : "none was sent in a round that was read back");
+      (failure ? `the last attempt failed: ${failure}` : "none took effect in a round that was read back");
     return reason.slice(0, MAX_REASON_LENGTH).replace(/[.\s]+$/, "");
   }
 
@@ -194,7 +199,7 @@ class Runner {
     let values = 0;
     const plan = this.#workload.plan({ random: this.#random, operations, value: () => ++values });
     this.#round = round;
-    const timer = setTimeout(() => round.end.abort(), ROUND_MS);
+    const timer = setTimeout(() => round.end.abort(), this.#workload.roundMs ?? ROUND_MS);
     await Promise.all(plan.clients.map((script, n) => this.#runClient(round, script, n)));
     clearTimeout(timer);
     // Its clients have nothing to do.
@@ -203,7 +208,7 @@ class Runner {
     if (round.history.some(({ isRefused }) => !isRefused)) await this.#cleanUp(round, plan);
     this.#round = undefined;
     if (this.#check(round) && isFinished)
-      for (const { input } of round.history.filter(isAnswered))
+      for (const { input } of round.history.filter((each) => this.#isTelling(each)))
         this.#checked.set(input.op, (this.#checked.get(input.op) ?? 0) + 1);
     for (const anomaly of round.anomalies) {
       const first = this.#anomalies.get(anomaly.kind);
@@ -211,11 +216,20 @@ class Runner {
     }
   }
 
+  #isTelling(operation: Operation): boolean {
+    return isAnswered(operation) && (this.#workload.isTelling?.(operation) ?? true);
+  }
+
   async #runClient(round: RoundState, script: Script<WorkloadInput, unknown>, number: number): Promise<void> {
     const { signal } = round.end;
-    const awaitTick = async (): Promise<boolean> => {
-      const waitMs = TICK_MS - (this.#options.now() % TICK_MS) + JITTER_MS * this.#random.next();
-      await delay(waitMs, undefined, { signal }).catch(() => {});
+    const { now, isBursting, access } = this.#options;
+    const awaitTick = async (failures: number): Promise<boolean> => {
+      const pauseMs = (isBursting?.() ? backoffMs : lightPauseMs)(failures, access, this.#random.next());
+      for (let tick = Math.floor((now() + pauseMs) / TICK_MS) + 1; !signal.aborted; tick++) {
+        const waitMs = Math.max(0, tick * TICK_MS - now()) + JITTER_MS * this.#random.next();
+        await delay(waitMs, undefined, { signal }).catch(() => {});
+        if (tick % QUIET_TICKS === 0 || this.#workload.isFrequent || isBursting?.()) break;
+      }
       return !signal.aborted;
     };
     await this.#follow(round, script, `c${number}`, awaitTick, signal).catch((error) => this.#fail(error));
@@ -225,8 +239,8 @@ class Runner {
   async #finish(round: RoundState, { finish }: RoundPlan<WorkloadInput, unknown>): Promise<boolean> {
     if (!finish || !round.history.some(isAnswered)) return true;
     const deadline = this.#options.now() + FINISH_TIMEOUT_MS;
-    const awaitTick = async (): Promise<boolean> => {
-      await delay(FINISH_TICK_MS);
+    const awaitTick = async (failures: number): Promise<boolean> => {
+      await delay(FINISH_TICK_MS + backoffMs(failures, this.#options.access, this.#random.next()));
       const isInVain = round.isVoid || this.#isClockWrong() || this.#options.signal?.aborted;
       return this.#mayFinish && !isInVain && this.#options.now() < deadline;
     };
@@ -250,14 +264,15 @@ class Runner {
     round: RoundState,
     script: Script<WorkloadInput, unknown>,
     id: string,
-    awaitTick: () => Promise<boolean>,
+    awaitTick: (failuresInARow: number) => Promise<boolean>,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { key, history } = round;
     const client = this.#workload.connect(this.#options.access, this.#clientCount++);
     try {
       let step = script.next();
-      while (!step.done && (await awaitTick())) {
+      let failures = 0;
+      while (!step.done && (await awaitTick(failures))) {
         const input = step.value;
         const calledAt = this.#options.now();
         const operation = { client: id, key, input, calledAt, returnedAt: Infinity, output: undefined };
@@ -265,6 +280,7 @@ class Runner {
         const outcome = await client.perform(key, input, signal);
         if (outcome.kind === "unsupported") return this.#leaveOut(round, input.op, outcome.reason);
         if (outcome.kind !== "done") this.#lastFailures.set(input.op, outcome.reason);
+        failures = outcome.kind === "done" ? 0 : failures + 1;
         const answer = outcome.kind === "done" && { returnedAt: this.#options.now(), output: outcome.output };
         Object.assign(operation, answer, { member: outcome.member }, outcome.kind === "refused" && { isRefused: true });
         step = script.next(outcome);
@@ -298,7 +314,9 @@ class Runner {
   #withWords(anomaly: Anomaly): Anomaly {
     const operations = (anomaly.operations as readonly Operation[]).map((operation) => {
       const { op, ...rest } = operation.input;
-      const request = `${this.#workload.operations[op] ?? op} ${briefText(rest)}`.trim();
+      const request =
+        this.#workload.describe?.(operation.input) ??
+        `${this.#workload.operations[op] ?? op} ${briefText(rest)}`.trim();
       const failure = operation.isRefused ? "refused" : "not acknowledged";
       return {
         ...operation,

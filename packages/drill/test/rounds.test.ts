@@ -3,13 +3,17 @@ import { untriedOf } from "../src/coverage.ts";
 import { HistoryRecorder } from "../src/recorder.ts";
 import { beforeFaultMessage, type DrillReport, verdictOf } from "../src/report.ts";
 import { runRounds } from "../src/rounds.ts";
-import { backoffMs, timeLimitMs } from "../src/time-limit.ts";
+import { summaryOf } from "../src/summary.ts";
+import { backoffMs, lightPauseMs, timeLimitMs } from "../src/time-limit.ts";
+import { withEarlier } from "../src/workload-report.ts";
+
+const operations = { reads: 4, writes: 10, refused: 2, unknown: 1 };
 
 /** Each round takes 100 ms, and checks 10 writes. */
 async function drillFor(durationMs: number | undefined, rounds: readonly object[]) {
   const seeds: number[] = [];
   const runRound = async ({ seed, earlier }) => {
-    const passed = { broken: [], faults: [], skipped: [], operations: { writes: 10 }, earlier };
+    const passed = { broken: [], faults: [], skipped: [], downtime: [], lost: [], badHistory: [], operations, earlier };
     return { ...passed, ...rounds[seeds.push(seed) - 1] } as DrillReport;
   };
   const report = await runRounds({ seed: 7, durationMs, report: () => {} }, runRound, () => 100 * seeds.length);
@@ -33,6 +37,18 @@ it("the verdict covers what earlier rounds have tested, but no fault that took e
   expect(untriedOf(report).filter((name) => /failover|cut link/.test(name))).toEqual([]);
 });
 
+it("the summary counts the operations of all rounds", async () => {
+  const { report } = await drillFor(250, []);
+  expect(summaryOf(report)).toContain("30 writes and 12 reads acknowledged, 6 refused, 3 without an answer");
+});
+
+it("an operation is covered if any round has checked it", () => {
+  const lists = (...operations) => [{ name: "lists", isChosen: true, operations, anomalies: [] }];
+  const never = (name: string) => ({ name, checked: 0, reason: "none" });
+  const [last, earlier] = [lists(never("BLPOP"), never("RPUSH")), lists({ name: "BLPOP", checked: 2 }, never("RPUSH"))];
+  expect(withEarlier(last, earlier)).toEqual(earlier);
+});
+
 it.each([
   [undefined, undefined, 1000],
   [20, 1500, 1500],
@@ -48,6 +64,11 @@ it.each([
   [900, [0, 25, 50, 200, 900, 1000]],
 ])("with a round trip of %i ms, clients back off for up to %j ms", (roundTripMs, pauses) => {
   expect([0, 1, 2, 4, 20, 5000].map((failures) => backoffMs(failures, { roundTripMs }, 1))).toEqual(pauses);
+});
+
+it("a light load rests longer on a slow machine, and in an outage", () => {
+  expect([5, 900].map((roundTripMs) => lightPauseMs(0, { roundTripMs }, 1))).toEqual([10, 1800]);
+  expect(lightPauseMs(20, { roundTripMs: 5 }, 1)).toBe(400);
 });
 
 it("the commonest error counts reasons that differ only in numbers as one", () => {

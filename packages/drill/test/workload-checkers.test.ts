@@ -1,6 +1,7 @@
 /** The workloads' checkers, on histories that are written by hand. */
 import { describe, expect, it } from "vitest";
 import { READER } from "../src/anomalies/anomaly.ts";
+import { ANY, checkCommands } from "../src/anomalies/commands.ts";
 import { checkIncrements } from "../src/anomalies/increments.ts";
 import { checkLocks } from "../src/anomalies/locks.ts";
 import { checkQueue } from "../src/anomalies/queue.ts";
@@ -37,6 +38,11 @@ describe("transactions", () => {
     ["G1c", "circular-information-flow", [txn(0, { y: [2] }, "x1"), txn(0, { x: [1] }, "y2")]],
     ["G-single", "read-skew", [txn(0, {}, "x1 y2"), txn(0, { x: [1], y: [] })]],
     ["G2", "write-skew", [txn(0, { y: [] }, "x1"), txn(0, { x: [] }, "y2")]],
+    [
+      "a list that grows within a transaction",
+      "read-skew",
+      [txn(0, {}, "x1"), at(0, { reads: ["x", "x"], appends: [] }, [[], [1]])],
+    ],
     ["a stale read", "not-strictly-serializable", stale],
     ["two orders", "incompatible-order", [txn(0, {}, "x1"), txn(0, {}, "x2"), txn(0, { x: [1] }), txn(0, { x: [2] })]],
     ["a repeated append", "duplicate-write", [txn(0, {}, "x1"), txn(5, { x: [1, 1] })]],
@@ -91,6 +97,7 @@ describe("queues", () => {
     ["list", "two items missing after one such pop", "lost-item", [take(0), push(5, 1), push(7, 2), left()]],
     ["list", "a pop sent when the item was gone", "lost-item", [push(0, 1), push(2, 2), take(4, 2), take(6), left()]],
     ["list", "an item missing after a refused pop", "lost-item", [push(0, 1), refused(take(2)), left()]],
+    ["list", "such a pop at another list", "lost-item", [at(0, { op: "take", queue: 1 }), push(5, 1), left()]],
     ["list", "an item that is taken and left", "duplicate-delivery", [push(0, 1), take(2, 1), left(1)]],
     ["list", "an item that nobody pushed", "invented-item", [take(2, 1)]],
     ["list", "the item of a refused push", "invented-item", [refused(at(0, { op: "push", item: 1 })), left(1)]],
@@ -133,13 +140,15 @@ describe("locks", () => {
 
 describe("watches", () => {
   const event = (revision: number) => [revision, "x", revision];
-  const put = (revision: number) => at(0, { op: "put", changes: [["x", revision]] }, [event(revision)]);
-  const watch = (from: number, ...revisions: number[]) => at(5, { op: "watch", from }, revisions.map(event));
+  const put = (revision: number) => at(0, { op: "put", changes: [["x", revision]] }, { events: [event(revision)] });
+  const watch = (from: number, ...revisions: number[]) =>
+    at(5, { op: "watch", from }, { events: revisions.map(event) });
   const writes = [put(1), put(2), at(0, put(3).input), put(4)];
 
   it.each([
     ["a watch that resumes", "", [watch(1, 1, 2), watch(3, 3, 4)]],
     ["a watch that lags", "", [watch(1, 1)]],
+    ["a watch that stays silent", "silent-watch", [at(5, { op: "watch", from: 2 }, { events: [], overdue: 4 })]],
     ["no event of a write without an answer", "", [watch(1, 1, 2, 4)]],
     ["that event at one member only", "missed-event", [watch(1, 1, 2, 4), watch(3, 3)]],
     ["a gap after resuming", "missed-event", [watch(1, 1), watch(2, 4)]],
@@ -148,4 +157,18 @@ describe("watches", () => {
     ["swapped events", "reordered-events", [watch(1, 2, 1)]],
     ["an event without a write", "invented-event", [watch(4, 4, 5)]],
   ])("%s yields '%s'", (_, kinds, watches) => expect(kindsOf(checkWatches([...writes, ...watches]))).toBe(kinds));
+});
+
+describe("commands", () => {
+  const read = (expected: unknown[], reply?: unknown) => at(0, { op: "inspect", set: 0, expected }, reply && { reply });
+
+  it.each([
+    ["the predicted reply", "", [read([{ a: 1, b: [2] }], { b: [2], a: 1 })]],
+    ["either state of an uncertain set", "", [read([1, 2], 1), read([1, 2], 2)]],
+    ["what only the service can know", "", [read([{ revision: ANY }], { revision: 7 })]],
+    ["no answer", "", [read([1])]],
+    ["another reply", "wrong-result", [read([1, 2], 3)]],
+    ["an item more", "wrong-result", [read([[1]], [1, 2])]],
+    ["a field less", "wrong-result", [read([{ a: 1 }], {})]],
+  ])("%s yields '%s'", (_, kinds, history) => expect(kindsOf(checkCommands(history))).toBe(kinds));
 });

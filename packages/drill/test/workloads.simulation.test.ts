@@ -3,6 +3,8 @@ import { Random } from "@coracle/sim";
 import { seedCount, testSeed } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { READER } from "../src/anomalies/anomaly.ts";
+import { checkCommands } from "../src/anomalies/commands.ts";
+import { planCommands } from "../src/service/workloads/commands.ts";
 import { etcdWorkloads, redisWorkloads } from "../src/service/workloads/workloads.ts";
 
 const ROUND_MS = 30_000;
@@ -82,8 +84,10 @@ function counters(has) {
 }
 
 const queue = (isStream: boolean) => (has) => {
-  const [waiting, pending] = [[], new Set()];
-  return ({ op, item }) => {
+  const [queues, pending] = [[], new Set()];
+  return ({ op, item, queue }) => {
+    queues[queue] ??= [];
+    const waiting = queues[queue];
     if (op === "push" && !has("forgets", 0.3)) waiting.push(has("garbles") ? -1 : item);
     if (op === "ack") pending.delete(item);
     if (op === "remaining") return { items: [...pending, ...waiting] };
@@ -116,14 +120,39 @@ function watches(has, random: Random) {
       const first = from + Number(has("skips on resuming", 0.5)) - Number(has("repeats on resuming", 0.5));
       const last = revision - random.int(3);
       const events = log.filter(([at]) => at >= first && at <= last);
-      return has("reorders") ? events.reverse() : events;
+      return { events: has("reorders") ? events.reverse() : events };
     }
-    if (op === "delete" && !values.get(changes[0][0])) return [];
+    if (op === "delete" && !values.get(changes[0][0])) return { events: [] };
     for (let times = has("applies twice") ? 2 : 1; times > 0; times--) {
       revision++;
       for (const [name, value] of changes) log.push([revision, name, value]) && values.set(name, value);
     }
-    return log.filter(([at]) => at === revision);
+    return { events: log.filter(([at]) => at === revision) };
+  };
+}
+
+/** Sets of keys that count the commands which they get. The models themselves are tested against real servers. */
+const counting = {
+  operations: { add: "add" },
+  check: checkCommands,
+  plan: (round) =>
+    planCommands(
+      {
+        favourites: [],
+        create: () => ({ count: 0 }),
+        plan: (_, state) => ["add", ++state.count],
+        inspect: ({ count }) => ["get", count],
+      },
+      round,
+    ),
+};
+
+function commands(has) {
+  const counts = [];
+  return ({ set, request }) => {
+    const added = request === "add" ? 1 + Number(has("applies twice")) : 0;
+    counts[set] = (has("forgets") ? 0 : (counts[set] ?? 0)) + added;
+    return { reply: counts[set] };
   };
 }
 
@@ -146,6 +175,7 @@ describe.each([
     },
   ],
   ["counters", redis.counters, counters, { "applies twice": "duplicate-write", forgets: "lost-update" }],
+  ["commands", counting, commands, { "applies twice": "wrong-result", forgets: "wrong-result" }],
   ["lists", redis.lists, queue(false), QUEUE_BUGS],
   ["streams", redis.streams, queue(true), QUEUE_BUGS],
   [

@@ -4,10 +4,20 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts, program, until } from "@coracle/testing";
+import { Random } from "@coracle/sim";
+import { freePorts, program, testSeed, until } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
+import { checkCommands } from "../src/anomalies/commands.ts";
 import { junitOf, pageOf, serviceDrill, summaryOf, verdictOf } from "../src/index.ts";
 import { concludeReport } from "../src/report.ts";
+import { EtcdChannel } from "../src/service/etcd.ts";
+import { RedisConnection } from "../src/service/redis.ts";
+import { planCommands } from "../src/service/workloads/commands.ts";
+import { etcdCommands } from "../src/service/workloads/etcd-commands.ts";
+import { ETCD_COMMANDS, etcdModel } from "../src/service/workloads/etcd-model.ts";
+import { redisCommands } from "../src/service/workloads/redis-commands.ts";
+import { REDIS_COMMANDS, redisModel } from "../src/service/workloads/redis-model.ts";
+import { etcdWatches } from "../src/service/workloads/watches.ts";
 import { chooseWorkloads, startWorkloads } from "../src/workload-run.ts";
 
 const SERVERS = {
@@ -40,7 +50,7 @@ async function serve(onTestFinished, protocol: keyof typeof SERVERS, ...args: st
   return ports[0];
 }
 
-/** `answered` has each operation that got an answer, as "WORKLOAD OP". */
+/** `answered` has each operation whose answer counts as covered, as "WORKLOAD OP". */
 function start(client, port: number | undefined, names = ["all"], hasChangedClock = () => false) {
   const plugin = serviceDrill({ client, port: 1, container: "a", leader: { label: "leads" } });
   const answered = new Set<string>();
@@ -50,7 +60,8 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
       const { perform, close } = workload.connect(...args);
       const noting = async (key, input, signal) => {
         const outcome = await perform(key, input, signal);
-        (outcome.kind === "done" ? answered : failed).add(`${name} ${input.op}`);
+        if (outcome.kind !== "done") failed.add(`${name} ${input.op}`);
+        else if (workload.isTelling?.({ input, output: outcome.output }) ?? true) answered.add(`${name} ${input.op}`);
         return outcome;
       };
       return { perform: noting, close };
@@ -91,10 +102,16 @@ describe.runIf(program("redis-server") && program("redis-cli")).concurrent("Redi
   it("passes with every operation covered, and keeps no lock", async ({ onTestFinished }) => {
     const port = await serve(onTestFinished, "redis");
     const ways = ["multi", "watch", "script"].map((op) => `transactions ${op}`);
-    const report = await start("redis", port).reportAfter([...ways, "lists take", "streams ack", "locks renew"]);
+    const report = await start("redis", port).reportAfter([
+      ...ways,
+      "lists take",
+      "streams ack",
+      "locks renew",
+      ...REDIS_COMMANDS.map((op) => `commands ${op}`),
+    ]);
     expect(report.broken).toEqual([]);
     expect(lineOf(report, "Covered")).toBe(
-      "reads and writes of single keys; transactions (MULTI, WATCH, EVAL, LRANGE); counters (INCR); lists (RPUSH, BLPOP); streams (XADD, XREADGROUP, XACK); locks (SET NX PX, GET, PEXPIRE, DEL)",
+      `reads and writes of single keys; transactions (MULTI, WATCH, EVAL, LRANGE); counters (INCR); lists (RPUSH, BLPOP); streams (XADD, XREADGROUP, XACK); locks (SET NX PX, GET, PEXPIRE, DEL); commands (${REDIS_COMMANDS.join(", ")})`,
     );
     expect(lineOf(report, "Not covered")).toBe("any other operation");
     expect(redisCli(port, "KEYS", "*")).toMatch(/^(drill:test:\{(?!locks).*\n)+$/);
@@ -118,7 +135,7 @@ describe.runIf(program("redis-server") && program("redis-cli")).concurrent("Redi
     const report = await reportAfter(["transactions multi", "transactions watch"]);
     expect(lineOf(report, "Covered")).toBe("reads and writes of single keys; transactions (MULTI, WATCH, LRANGE)");
     expect(lineOf(report, "Not covered")).toMatch(
-      /^EVAL in transactions \(EVAL is refused: .*; counters, lists \(to run/,
+      /^EVAL in transactions \(EVAL is refused: .*; counters, lists, commands \(to run/,
     );
     expect(verdictOf(report)).toMatch(
       /held.* Not checked: streams \(XGROUP is refused: .*; locks \(the service may evict/,
@@ -156,10 +173,15 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
   "etcd passes with all but renewals covered, and keeps no lease",
   async ({ onTestFinished }) => {
     const port = await serve(onTestFinished, "etcd");
-    const report = await start("etcd", port).reportAfter(["watches watch", "watches delete", "locks release"]);
+    const report = await start("etcd", port).reportAfter([
+      "watches watch",
+      "watches delete",
+      "locks release",
+      ...ETCD_COMMANDS.map((op) => `commands ${op}`),
+    ]);
     expect(report.broken).toEqual([]);
     expect(lineOf(report, "Covered")).toBe(
-      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke); watches (Watch, Put, DeleteRange)",
+      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke); watches (Watch, Put, DeleteRange); commands (Put, DeleteRange, Range, Range at a revision, Txn, LeaseGrant, LeaseRevoke)",
     );
     expect(lineOf(report, "Not covered")).toContain("LeaseKeepAlive in locks (etcd does not replicate renewals)");
     const leases = execFileSync("etcdctl", [`--endpoints=127.0.0.1:${port}`, "lease", "list"]);
@@ -168,11 +190,79 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
   90_000,
 );
 
+/** Sends the operations of one client of `commands` without pauses. Resolves with the wrong results. */
+async function sendCommands(model, { operations, perform }, channel, count: number) {
+  let values = 0;
+  const round = { random: new Random(testSeed), operations: Object.keys(operations), value: () => ++values };
+  const [script] = planCommands(model, round).clients;
+  const history = [];
+  for (let step = script.next(); history.length < count; ) {
+    const output = await perform(channel, "model", step.value);
+    history.push({ input: step.value, output, calledAt: 0, returnedAt: 0 });
+    step = script.next({ kind: "done", output });
+  }
+  return checkCommands(history).map(({ sentence }) => sentence);
+}
+
+it.runIf(program("redis-server")).concurrent(
+  "the model of Redis predicts a real one",
+  async ({ onTestFinished }) => {
+    const target = { host: "127.0.0.1", port: await serve(onTestFinished, "redis") };
+    const connection = new RedisConnection({});
+    onTestFinished(connection.close);
+    const call = (...words) => connection.command(target, ...words);
+    expect(await sendCommands(redisModel, redisCommands, call, 2500)).toEqual([]);
+  },
+  90_000,
+);
+
+describe.runIf(program("etcd")).concurrent("a real etcd", { timeout: 90_000 }, () => {
+  async function connect(onTestFinished) {
+    const channel = new EtcdChannel(`http://127.0.0.1:${await serve(onTestFinished, "etcd")}`);
+    onTestFinished(() => channel.close());
+    return channel;
+  }
+
+  it("does what its model predicts", async ({ onTestFinished }) => {
+    expect(await sendCommands(etcdModel, etcdCommands, await connect(onTestFinished), 1000)).toEqual([]);
+  });
+
+  it("has an overdue event if its watch looks at other keys", async ({ onTestFinished }) => {
+    const channel = await connect(onTestFinished);
+    const { signal } = new AbortController();
+    const { events } = await etcdWatches.perform(channel, "k", { op: "put", changes: [["x", 1]] }, signal);
+    const deaf = {
+      call: channel.call.bind(channel),
+      stream: (method, _, end) => channel.stream(method, { 1: { 1: "other" } }, end),
+    };
+    expect(await etcdWatches.perform(deaf, "k", { op: "watch", from: 1 }, signal)).toEqual({
+      events: [],
+      overdue: events[0][0],
+    });
+  });
+});
+
+it("an empty pop does not count as covered", async () => {
+  const { lists } = serviceDrill({ client: "redis", port: 1, container: "a" }).workloads;
+  let hasPopped = false;
+  const perform = async (_, { op }) => {
+    hasPopped ||= op === "take";
+    return op === "push" ? { kind: "refused", reason: "full" } : { kind: "done", output: { items: [] } };
+  };
+  const workloads = { lists: { ...lists, connect: () => ({ perform, close() {} }) } };
+  const run = startWorkloads({ workloads, chosen: ["lists"], access: {}, seed: 1, now: () => performance.now() });
+  await until(() => hasPopped).finally(run.stop);
+  expect(lineOf(reportOf(run.facts()), "Covered")).toBe("reads and writes of single keys");
+});
+
 it("the verdict says that workloads without a member to ask have checked nothing", async () => {
   const { failed, reportAfter } = start("etcd", undefined);
-  const report = await reportAfter(["transactions txn", "counters add", "locks inspect", "watches put"], failed);
+  const report = await reportAfter(
+    ["transactions txn", "counters add", "locks inspect", "watches put", "commands inspect"],
+    failed,
+  );
   expect(verdictOf(report)).toContain(
-    "Not checked: transactions, counters, locks, watches (the last attempt failed: no member has the port).",
+    "Not checked: transactions, counters, locks, watches, commands (the last attempt failed: no member has the port).",
   );
 });
 

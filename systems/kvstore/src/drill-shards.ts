@@ -26,7 +26,11 @@ const INCREMENT_EVERY_MS = 10;
 /** How often replicas are polled, to find those that have become primaries. */
 const POLL_MS = 200;
 
+/** A hash tag of slot 0. Shards give away their highest slots, so this one stays with shard 0. */
+export const SLOT_0_TAG = "{06S}";
+
 export const shards: ShardsPlugin = {
+  firstShardTag: SLOT_0_TAG,
   rule: {
     configMap: "kvstore-config",
     lease: "kvstore-leader",

@@ -20,10 +20,11 @@ export const workloads = redisWorkloads({
   },
 });
 
-/** Begins with any member, so that a deposed primary is asked too. */
+/** Every second connection begins with any member, so that a deposed primary is asked too. */
 async function open(access: Access, { key, turn, timeoutMs, signal }: Dial): Promise<Link<RedisCall>> {
   const members = access.members();
-  let member = members[turn % members.length];
+  const leader = members.find(({ name }) => name === access.leader?.());
+  let member = (turn % 2 === 0 && leader) || members[Math.floor(turn / 2) % members.length];
   for (let left = MAX_REDIRECTIONS; member; left--) {
     try {
       // The drill has its own limit for each call, which allows for blocking commands.

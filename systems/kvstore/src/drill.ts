@@ -16,7 +16,7 @@ import { callOnce, followRedirects, formatReply } from "./client/client.ts";
 import { MemberClient, RoutingClient } from "./drill-client.ts";
 import { statusOf, targetOf } from "./drill-connect.ts";
 import { heavyWork } from "./drill-heavy.ts";
-import { shards } from "./drill-shards.ts";
+import { SLOT_0_TAG, shards } from "./drill-shards.ts";
 import { workloads } from "./drill-workloads.ts";
 import type { Reply } from "./reply.ts";
 import type { ReshardProgress } from "./shards/types.ts";
@@ -27,8 +27,6 @@ const HEAVY_MS = 120_000;
 const RETAINED_LOG_BYTES = 256 << 20;
 const BALLAST_BYTES = 8 << 20;
 const BALLAST_MS = 10_000;
-/** A hash tag of slot 0. Shards give away their highest slots, so this one stays with shard 0. */
-const SLOT_0_TAG = "{06S}";
 
 export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = {
   port: PORT,

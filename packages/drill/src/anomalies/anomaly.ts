@@ -30,6 +30,8 @@ const KINDS = [
   "missed-event",
   "duplicate-event",
   "reordered-events",
+  "silent-watch",
+  "wrong-result",
   "damaged-data",
   "did-not-recover",
 ] as const;

@@ -8,10 +8,13 @@ import type { Finding, WorkloadOperation } from "./anomaly.ts";
 import { byCall, isAnswered, precedes } from "./order.ts";
 import { podOf } from "./words.ts";
 
-export type QueueInput =
-  | { readonly op: "create" | "take" | "remaining" }
+/** `queue` tells a round's queues apart. */
+export type QueueInput = { readonly queue: number } & (
+  | { readonly op: "create" | "remaining" }
+  | { readonly op: "take"; readonly blockMs: number }
   | { readonly op: "push"; readonly item: number }
-  | { readonly op: "ack"; readonly item: number; readonly id: string };
+  | { readonly op: "ack"; readonly item: number; readonly id: string }
+);
 
 export interface QueueOutput {
   /** What was taken, or remains. */
@@ -29,6 +32,12 @@ const byItem = (history: readonly Operation[], op: "push" | "ack"): ByItem =>
   new Map(history.flatMap((each) => (each.input.op === op && "item" in each.input ? [[each.input.item, each]] : [])));
 
 export function checkQueue(history: readonly Operation[], type: "list" | "stream"): Finding[] {
+  const queues = new Set(history.map(({ input }) => input.queue));
+  const historyOf = (queue: number) => history.filter(({ input }) => input.queue === queue);
+  return [...queues].flatMap((queue) => checkOneQueue(historyOf(queue), type));
+}
+
+function checkOneQueue(history: readonly Operation[], type: "list" | "stream"): Finding[] {
   const [pushes, acks] = [byItem(history, "push"), byItem(history, "ack")];
   const takes = history.filter(({ input, isRefused }) => input.op === "take" && !isRefused).sort(byCall);
   const final = history.find((each) => each.input.op === "remaining" && isAnswered(each));

@@ -14,7 +14,7 @@ import { podOf } from "./words.ts";
 
 export interface TransactionInput {
   readonly op: string;
-  /** The names of the lists that it reads, before it appends. */
+  /** The names of the lists that it reads, before it appends. It may read one several times. */
   readonly reads: readonly string[];
   readonly appends: readonly (readonly [list: string, value: number])[];
 }
@@ -63,8 +63,8 @@ function listsOf(history: readonly Transaction[]): List[] {
       writer.input.appends.filter(([list]) => list === name).map(([, value]) => [value, writer] as const),
     );
     const reads = history.flatMap((reader) => {
-      const values = typeof reader.output === "object" && reader.output[reader.input.reads.indexOf(name)];
-      return values ? [{ reader, values }] : [];
+      const lists = typeof reader.output === "object" ? reader.output : [];
+      return lists.filter((_, n) => reader.input.reads[n] === name).map((values) => ({ reader, values }));
     });
     const longest = reads.toSorted((a, b) => b.values.length - a.values.length)[0];
     return { name, writers: new Map(appends), reads, longest };

@@ -1,8 +1,8 @@
 /**
  * Checks watches: from its first revision up to the last that it delivered, each has every event once and in order.
  *
- * A watch may lag by any time, so nothing is demanded beyond its last event. An event is known if its write was
- * acknowledged with a revision, or if any watch has delivered it.
+ * A watch may lag, so nothing is demanded beyond its last event, unless its client has found one overdue. An event is
+ * known if its write was acknowledged with a revision, or if any watch has delivered it.
  */
 import type { Finding, WorkloadOperation } from "./anomaly.ts";
 import { isAnswered } from "./order.ts";
@@ -17,8 +17,12 @@ export type WatchInput =
   /** It ends after `count` events, or at the revision `until`. */
   | { readonly op: "watch"; readonly from: number; readonly count?: number; readonly until?: number };
 
-/** The events that a write has caused, or a watch has delivered. */
-export type WatchOutput = readonly WatchEvent[];
+export interface WatchOutput {
+  /** What a write has caused, or a watch has delivered. */
+  readonly events: readonly WatchEvent[];
+  /** A revision that the watch's own member has shown in one read after the other, while the watch did not reach it. */
+  readonly overdue?: number;
+}
 
 type Operation = WorkloadOperation<WatchInput, WatchOutput>;
 
@@ -29,13 +33,13 @@ export function checkWatches(history: readonly Operation[]): Finding[] {
   const writes = history.filter(({ input }) => input.op !== "watch");
   const watches = history.filter(({ input }) => input.op === "watch");
   const known = new Map<string, readonly [WatchEvent, Operation]>();
-  for (const write of writes) for (const event of write.output ?? []) known.set(String(event), [event, write]);
+  for (const write of writes) for (const event of write.output?.events ?? []) known.set(String(event), [event, write]);
   // Each change without an answer explains one more event.
   const unexplained = writes
     .filter((write) => !isAnswered(write) && !write.isRefused)
     .flatMap(({ input }) => (input.op === "watch" ? [] : input.changes.map(String)));
   const invented = watches.flatMap((watch) =>
-    (watch.output ?? []).flatMap((event): Finding[] => {
+    (watch.output?.events ?? []).flatMap((event): Finding[] => {
       if (known.has(String(event))) return [];
       const at = unexplained.indexOf(String(event.slice(1)));
       const sentence = `A watch at ${podOf(watch)} delivered ${eventText(event)}, which no write explains.`;
@@ -56,7 +60,7 @@ function checkWatch(watch: Operation, known: readonly (readonly [WatchEvent, Ope
   ];
   const delivered = new Set<string>();
   let last = 0;
-  for (const event of watch.output) {
+  for (const event of watch.output.events) {
     if (event[0] < from) return finding("duplicate-event", `went back to ${eventText(event)}`);
     if (delivered.has(String(event))) return finding("duplicate-event", `delivered ${eventText(event)} twice`);
     if (event[0] < last) return finding("reordered-events", `delivered ${eventText(event)} after revision ${last}`);
@@ -64,5 +68,10 @@ function checkWatch(watch: Operation, known: readonly (readonly [WatchEvent, Ope
     last = event[0];
   }
   const missed = known.find(([event]) => event[0] >= from && event[0] <= last && !delivered.has(String(event)));
-  return missed ? finding("missed-event", `reached revision ${last} without ${eventText(missed[0])}`, missed[1]) : [];
+  if (missed) return finding("missed-event", `reached revision ${last} without ${eventText(missed[0])}`, missed[1]);
+  const { overdue } = watch.output;
+  if (overdue === undefined) return [];
+  const write = known.find(([[revision]]) => revision === overdue)?.slice(1) ?? [];
+  const what = `stayed silent for seconds, while that member answered reads with the change of revision ${overdue}`;
+  return finding("silent-watch", what, ...(write as Operation[]));
 }

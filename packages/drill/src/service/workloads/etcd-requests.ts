@@ -3,7 +3,7 @@ import type { EtcdChannel } from "../etcd.ts";
 import { type Fields, fieldOf, fieldsOf, numberOf } from "../protobuf.ts";
 
 /** The fields of a KeyValue. */
-export const KV = { key: 1, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
+export const KV = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
 
 export const get = (key: string): Fields => ({ 1: { 1: key } });
 export const put = (key: string, value: string, lease = 0n): Fields => ({ 2: { 1: key, 2: value, 3: lease } });

@@ -43,7 +43,7 @@ const ifHeld = (command: string): string =>
 const SCRIPTS = { renew: ifHeld("'PEXPIRE', KEYS[1], ARGV[2]"), release: ifHeld("'DEL', KEYS[1]") };
 
 /** A cache may evict a key that has a time to live whenever it likes. */
-async function requireNoEviction(call: RedisCall): Promise<void> {
+export async function requireNoEviction(call: RedisCall): Promise<void> {
   const info = String(await call("INFO", "memory"));
   if (/^maxmemory:[1-9]/m.test(info) && /^maxmemory_policy:(?!noeviction)/m.test(info))
     throw new DrillError("impossible", "the service may evict keys before they expire");

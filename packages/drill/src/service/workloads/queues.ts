@@ -5,38 +5,47 @@ import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
 import { listOf, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
 
-/** Before Redis 6, BLPOP takes only whole seconds. */
-const BLOCK_MS = 1000;
+/** The short waits end at about the time when a push that was sent with them is committed. */
+const BLOCKS_MS = [5, 10, 20, 50, 1000, 1000];
 const GROUP = "drill";
 /** Some items stay pending, which a failover must not forget. */
 const ACK_SHARE = 0.8;
-/** Each client's share of pushes. About as much is pushed as taken, so that the queue is now empty and now not. */
-const PUSH_SHARES = { list: [1, 0.5, 0], stream: [1, 0.1, 0] };
+/** Each client's share of pushes. A little less is pushed than taken, so that the queue is often empty. */
+const PUSH_SHARES = { list: [1, 0.3, 0], stream: [1, 0.1, 0] };
 
 export function planQueue({ random, value }: Round, type: "list" | "stream"): RoundPlan<In, Out> {
+  let current = 0;
   function* client(pushShare: number): Script<In, Out> {
-    if (type === "stream") yield* untilAnswered<In, Out>({ op: "create" });
+    if (type === "stream") yield* untilAnswered<In, Out>({ op: "create", queue: current });
     for (;;) {
-      const outcome = yield random.chance(pushShare) ? { op: "push", item: value() } : { op: "take" };
+      const queue = current;
+      if (random.chance(pushShare)) {
+        yield { op: "push", queue, item: value() };
+        continue;
+      }
+      const outcome = yield { op: "take", queue, blockMs: random.pick(BLOCKS_MS) };
+      // A pop without an answer could excuse any later loss, so its list gets no more items.
+      if (outcome.kind === "unknown" && type === "list" && queue === current) current++;
       const { items: [item] = [], id } = outcome.kind === "done" ? outcome.output : ({} as Out);
-      if (item !== undefined && id !== undefined && random.chance(ACK_SHARE)) yield { op: "ack", item, id };
+      if (item !== undefined && id !== undefined && random.chance(ACK_SHARE)) yield { op: "ack", queue, item, id };
     }
   }
   function* finish(): Script<In, Out> {
-    yield* untilAnswered<In, Out>({ op: "remaining" });
+    for (let queue = 0; queue <= current; queue++) yield* untilAnswered<In, Out>({ op: "remaining", queue });
   }
   return { clients: PUSH_SHARES[type].map(client), finish: finish() };
 }
 
-const waitMs = ({ op }: In): number => (op === "take" ? BLOCK_MS : 0);
+const waitMs = (input: In): number => (input.op === "take" ? input.blockMs : 0);
 
 export const redisLists: RedisCommands<In, Out> = {
   operations: { push: "RPUSH", take: "BLPOP" },
   waitMs,
-  async perform(call, key, input) {
+  async perform(call, prefix, input) {
+    const key = `${prefix}:${input.queue}`;
     if (input.op === "push") return call("RPUSH", key, String(input.item)).then(() => ({}));
-    if (input.op === "remaining") return { items: listOf(await call("LRANGE", key, "0", "-1")).map(numberIn) };
-    const popped = await call("BLPOP", key, String(BLOCK_MS / 1000));
+    if (input.op !== "take") return { items: listOf(await call("LRANGE", key, "0", "-1")).map(numberIn) };
+    const popped = await call("BLPOP", key, String(input.blockMs / 1000));
     return { items: popped === null ? [] : [numberIn(listOf(popped)[1])] };
   },
 };
@@ -68,7 +77,7 @@ export const redisStreams: RedisCommands<In, Out> = {
     if (input.op === "create")
       return call("XGROUP", "CREATE", key, GROUP, "0", "MKSTREAM").catch(orNothing("BUSYGROUP")).then(nothing);
     if (input.op === "take") {
-      const taken = await readGroup(call, key, ">", "COUNT", "1", "BLOCK", String(BLOCK_MS));
+      const taken = await readGroup(call, key, ">", "COUNT", "1", "BLOCK", String(input.blockMs));
       return { items: taken.map(({ item }) => item), ...(taken[0] && { id: taken[0].id }) };
     }
     // The first read makes all that is left pending. A stream that has lost its group has nothing left to deliver.

@@ -10,6 +10,8 @@ import { get, isUnchanged, KV, put, txn } from "./etcd-requests.ts";
 const LISTS = ["x", "y", "z"];
 const CLIENTS = 3;
 const MAX_APPENDS = 3;
+/** A long transaction gives others more chances to come in between. It must find each list the same every time. */
+const LONG_READS = [...LISTS, ...LISTS, ...LISTS, ...LISTS];
 
 export function planTransactions({ random, operations, value }: Round): RoundPlan<In, Out> {
   const ways = operations.filter((op) => op !== "read");
@@ -20,10 +22,13 @@ export function planTransactions({ random, operations, value }: Round): RoundPla
       yield { op: random.pick(ways), reads: some.length > 0 ? some : [random.pick(LISTS)], appends };
     }
   }
+  function* observer(): Script<In, Out> {
+    for (;;) yield { op: ways.includes("multi") ? "multi" : random.pick(ways), reads: LONG_READS, appends: [] };
+  }
   function* finish(): Script<In, Out> {
     for (const list of LISTS) yield* untilAnswered<In, Out>({ op: "read", reads: [list], appends: [] });
   }
-  return { clients: ways.length > 0 ? Array.from({ length: CLIENTS }, client) : [], finish: finish() };
+  return { clients: ways.length > 0 ? [...Array.from({ length: CLIENTS }, client), observer()] : [], finish: finish() };
 }
 
 /** ARGV[1] is the number of keys that are read. Each further key gets one further argument. */
@@ -35,7 +40,7 @@ return lists`;
 type Command = readonly string[];
 
 /** Not pipelined: if MULTI were rejected, the commands behind it would run one by one. Null if WATCH has aborted it. */
-async function multi(call: RedisCall, commands: readonly Command[]): Promise<readonly RedisReply[] | null> {
+export async function multi(call: RedisCall, commands: readonly Command[]): Promise<readonly RedisReply[] | null> {
   await call("MULTI");
   for (const command of commands) await call(...command);
   const reply = await call("EXEC");

@@ -1,4 +1,5 @@
-/** Two clients write, and two watch. Each watch resumes after the last one's revision, at the next member. */
+/** Two clients write, and three watch. Each watch resumes after the last one's revision, at the next member. */
+import { setTimeout as delay } from "node:timers/promises";
 import type { Change, WatchInput as In, WatchOutput as Out, WatchEvent } from "../../anomalies/watch.ts";
 import type { Round, RoundPlan, Script } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
@@ -8,9 +9,12 @@ import { type EtcdCommands, numberIn } from "./client.ts";
 import { KV, put, revisionOf, txn } from "./etcd-requests.ts";
 
 const NAMES = ["x", "y", "z"];
-/** One watcher resumes often. The other stays, and so is there when its member loses the leader or catches up. */
-const EVENT_COUNTS = [4, 40];
-const WATCH_MS = 10_000;
+/** One watcher resumes often. The others stay, and so are there when a member loses the leader or catches up. */
+const EVENT_COUNTS = [4, 60, 200];
+const WATCH_MS = 20_000;
+/** An event is overdue once so many reads have shown its change. A member that is frozen or slow answers none. */
+const OVERDUE_READS = 10;
+const READ_EVERY_MS = 500;
 const REPLAY_SHARE = 0.1;
 const DELETE_SHARE = 0.2;
 const COMPACTED = "the revision is compacted";
@@ -23,14 +27,14 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
   function* mark(): Script<In, Out, number> {
     for (;;) {
       const outcome = yield putOf(["mark"]);
-      if (outcome.kind === "done") return outcome.output[0]?.[0] ?? 0;
+      if (outcome.kind === "done") return outcome.output.events[0]?.[0] ?? 0;
     }
   }
   /** Returns the revision to resume from; undefined if the service no longer has it. */
   function* watch(from: number, end: { count: number } | { until: number }): Script<In, Out, number | undefined> {
     const outcome = yield { op: "watch", from, ...end };
     if (outcome.kind !== "done") return outcome.reason === COMPACTED ? undefined : from;
-    return Math.max(from, ...outcome.output.map(([revision]) => revision + 1));
+    return Math.max(from, ...outcome.output.events.map(([revision]) => revision + 1));
   }
   function* writer(): Script<In, Out> {
     for (;;) {
@@ -60,22 +64,46 @@ function eventOf(key: string, event: Buffer): WatchEvent {
   return [numberOf(pair, KV.modRevision), textOf(pair, KV.key).replace(`${key}:`, ""), value];
 }
 
+/** Resolves with a revision that the member has long had, and that is beyond `reached`. Rejects when `signal` aborts. */
+async function findOverdue(etcd: EtcdChannel, key: string, reached: () => number, signal: AbortSignal) {
+  let [awaited, reads] = [0, 0];
+  while (reads < OVERDUE_READS) {
+    await delay(READ_EVERY_MS, undefined, { signal });
+    // A serializable (7) read shows what this very member has applied.
+    const pairs = fieldsOf(await etcd.call("KV/Range", { 1: `${key}:`, 2: `${key};`, 7: 1 }), 2);
+    if (awaited > reached()) reads++;
+    else [awaited, reads] = [Math.max(0, ...pairs.map((pair) => numberOf(pair, KV.modRevision))), 0];
+  }
+  return awaited;
+}
+
 /** What a watch has delivered counts also if it then breaks. Only whole replies are taken, and so whole revisions. */
-async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "watch" }, signal: AbortSignal) {
+async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "watch" }, timeUp: AbortSignal) {
   const { from, count = Infinity, until = Infinity } = input;
   const events: WatchEvent[] = [];
+  const reached = (): number => events.at(-1)?.[0] ?? from - 1;
+  const end = new AbortController();
+  const signal = AbortSignal.any([timeUp, end.signal]);
+  let silence: Out | undefined;
+  const giveUp = (overdue: number): void => {
+    silence = { events: [...events], overdue };
+    end.abort();
+  };
+  findOverdue(etcd, key, reached, signal).then(giveUp, () => {});
   try {
     for await (const reply of etcd.stream("Watch/Watch", { 1: { 1: `${key}:`, 2: `${key};`, 3: from } }, signal)) {
       // A WatchResponse has canceled (4), compact_revision (5), cancel_reason (6) and events (11).
       if (numberOf(reply, 5) > 0) throw new DrillError("not-settled", COMPACTED);
       if (numberOf(reply, 4) === 1) throw new DrillError("not-settled", `the watch was canceled: ${textOf(reply, 6)}`);
       events.push(...fieldsOf(reply, 11).map((event) => eventOf(key, event)));
-      if (events.length >= count || (events.at(-1)?.[0] ?? 0) >= until) return events;
+      if (events.length >= count || reached() >= until) return { events };
     }
     throw new DrillError("not-settled", "the watch ended");
   } catch (error) {
-    if (events.length > 0) return events;
+    if (silence || events.length > 0) return silence ?? { events };
     throw signal.aborted ? new DrillError("not-settled", "the watch delivered nothing") : error;
+  } finally {
+    end.abort();
   }
 }
 
@@ -98,6 +126,6 @@ export const etcdWatches: EtcdCommands<In, Out> = {
   async perform(etcd, key, input, signal) {
     if (input.op === "watch") return watchEvents(etcd, key, input, signal);
     const revision = await write(etcd, key, input.changes);
-    return revision === undefined ? [] : input.changes.map((change): WatchEvent => [revision, ...change]);
+    return { events: revision === undefined ? [] : input.changes.map((change): WatchEvent => [revision, ...change]) };
   },
 };

@@ -1,19 +1,27 @@
 /** The workloads of each protocol. A row has a generator, the commands that its clients send, and a checker. */
+
+import type { WorkloadOperation } from "../../anomalies/anomaly.ts";
+import { checkCommands, commandText } from "../../anomalies/commands.ts";
 import { checkIncrements } from "../../anomalies/increments.ts";
-import { checkLocks } from "../../anomalies/locks.ts";
-import { checkQueue } from "../../anomalies/queue.ts";
-import { checkTransactions } from "../../anomalies/transactions.ts";
-import { checkWatches } from "../../anomalies/watch.ts";
+import { checkLocks, type LockInput, type LockOutput } from "../../anomalies/locks.ts";
+import { checkQueue, type QueueInput, type QueueOutput } from "../../anomalies/queue.ts";
+import { checkTransactions, type TransactionInput, type TransactionOutput } from "../../anomalies/transactions.ts";
+import { checkWatches, type WatchInput, type WatchOutput } from "../../anomalies/watch.ts";
 import type { DrillWorkload, WorkloadInput } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
 import type { Access } from "../../plugin.ts";
 import { reasonOf } from "../../wait.ts";
 import type { ServiceWorkload } from "../client.ts";
 import { type Commands, type Endpoint, type RedisCall, workloadClient } from "./client.ts";
+import { planCommands } from "./commands.ts";
 import { etcdCounters, planCounters, redisCounters } from "./counters.ts";
 import { type EtcdOptions, etcdEndpoint, moduleEndpoint } from "./endpoints.ts";
+import { etcdCommands } from "./etcd-commands.ts";
+import { ETCD_COMMANDS, etcdModel } from "./etcd-model.ts";
 import { etcdLocks, planLocks, redisLocks } from "./locks.ts";
 import { planQueue, redisLists, redisStreams } from "./queues.ts";
+import { redisCommands } from "./redis-commands.ts";
+import { REDIS_COMMANDS, redisModel } from "./redis-model.ts";
 import { etcdTransactions, planTransactions, redisTransactions } from "./transactions.ts";
 import { etcdWatches, planWatches } from "./watches.ts";
 
@@ -33,6 +41,17 @@ const rowsAt =
     };
     return workload as unknown as DrillWorkload;
   };
+
+const isCommitted = ({ output }: WorkloadOperation<TransactionInput, TransactionOutput>): boolean =>
+  output !== "aborted";
+const hasItem = ({ input, output }: WorkloadOperation<QueueInput, QueueOutput>): boolean =>
+  input.op !== "take" || (output?.items?.length ?? 0) > 0;
+const isGranted = ({ input, output }: WorkloadOperation<LockInput, LockOutput>): boolean =>
+  (input.op !== "acquire" && input.op !== "renew") || output?.holder === input.holder;
+const hasEvents = ({ output }: WorkloadOperation<WatchInput, WatchOutput>): boolean => (output?.events.length ?? 0) > 0;
+
+/** Many kinds of command need many operations, and old data needs a round that outlasts the default plan. */
+const COMMANDS = { isFrequent: true, roundMs: 180_000, check: checkCommands, describe: commandText };
 
 export interface Promises {
   /** Set if no read need be current. Only transactions are then checked, and not against real time. */
@@ -59,7 +78,7 @@ export interface RedisOptions extends Promises, Endpoint<RedisCall> {
 const REDIS_SKEW_MS = 2000;
 /** These errors will come again. A script that fails, or runs out of memory, may also have done a part of its work. */
 const REJECTED =
-  /^(NOPERM|OOM|CROSSSLOT|ERR .*(unknown|unsupported|not supported|not allowed|disabled|syntax|script))/i;
+  /^(NOPERM|OOM|CROSSSLOT|ERR .*(unknown|unsupported|not supported|not allowed|disabled|syntax|script|timeout is not))/i;
 const TRANSIENT = /READONLY|NOREPLICAS|MISCONF|LOADING/;
 
 const namingRejections =
@@ -81,24 +100,33 @@ export function redisWorkloads(options: RedisOptions): Workloads {
   return {
     transactions: row(redisTransactions, {
       optional: ["multi", "watch", "script"],
+      isTelling: isCommitted,
       plan: planTransactions,
       check: (history) => checkTransactions(history, { isStrict: !options.mayBeStale }),
     }),
     ...ifCurrent(options, {
       counters: row(redisCounters, { plan: planCounters, check: checkIncrements }),
       lists: row(redisLists, {
+        isTelling: hasItem,
         plan: (round) => planQueue(round, "list"),
         check: (history) => checkQueue(history, "list"),
       }),
       streams: row(redisStreams, {
+        isTelling: hasItem,
         plan: (round) => planQueue(round, "stream"),
         check: (history) => checkQueue(history, "stream"),
       }),
       locks: row(redisLocks, {
         optional: ["renew", "release"],
         needsClocks: (access) => !options.toleratesWrongClock?.(access),
+        isTelling: isGranted,
         plan: planLocks,
         check: (history) => checkLocks(history, { skewMs: REDIS_SKEW_MS }),
+      }),
+      commands: row(redisCommands, {
+        ...COMMANDS,
+        optional: REDIS_COMMANDS,
+        plan: (round) => planCommands(redisModel, round),
       }),
     }),
   };
@@ -114,6 +142,7 @@ export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
   const row = rowsAt(etcdEndpoint(options));
   return {
     transactions: row(etcdTransactions, {
+      isTelling: isCommitted,
       plan: planTransactions,
       check: (history) => checkTransactions(history, { isStrict: !options.mayBeStale }),
     }),
@@ -122,10 +151,16 @@ export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
       locks: row(etcdLocks, {
         optional: ["renew", "release"],
         leftOut: options.replicatesRenewals ? {} : { renew: "etcd does not replicate renewals" },
+        isTelling: isGranted,
         plan: planLocks,
         check: (history) => checkLocks(history),
       }),
-      watches: row(etcdWatches, { plan: planWatches, check: checkWatches }),
+      watches: row(etcdWatches, { isTelling: hasEvents, plan: planWatches, check: checkWatches }),
+      commands: row(etcdCommands, {
+        ...COMMANDS,
+        optional: ETCD_COMMANDS,
+        plan: (round) => planCommands(etcdModel, round),
+      }),
     }),
   };
 }

@@ -1,0 +1,62 @@
+/**
+ * Checks commands whose results a model has predicted. Each set of keys has one client that writes to it, one command at
+ * a time, so the model knows its state. After a write without an answer, a set is only read, and has two possible states.
+ */
+import type { Finding, WorkloadOperation } from "./anomaly.ts";
+import { isAnswered } from "./order.ts";
+import { podOf } from "./words.ts";
+
+/** In a prediction, this stands for what only the service can know, such as a new revision. */
+export const ANY = "*";
+
+export interface CommandInput<Request = unknown> {
+  readonly op: string;
+  /** The number of the set of keys. */
+  readonly set: number;
+  readonly request: Request;
+  /** The reply must match one of these. */
+  readonly expected: readonly unknown[];
+}
+
+export interface CommandOutput {
+  readonly reply: unknown;
+  /** What the service has chosen, and later replies must agree with. */
+  readonly revision?: number;
+  readonly lease?: string;
+}
+
+type Operation = WorkloadOperation<CommandInput, CommandOutput>;
+
+const MAX_EVIDENCE = 6;
+const MAX_REPLY_LENGTH = 400;
+
+const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;
+
+function matches(expected: unknown, found: unknown): boolean {
+  if (!isObject(expected) || !isObject(found)) return expected === ANY || expected === found;
+  return Object.keys({ ...expected, ...found }).every((name) => matches(expected[name], found[name]));
+}
+
+const textOf = (reply: unknown): string => String(JSON.stringify(reply)).replaceAll('"', "").slice(0, MAX_REPLY_LENGTH);
+
+export const commandText = ({ request }: CommandInput): string =>
+  Array.isArray(request) ? request.join(" ") : textOf(request);
+
+/** Reports only the first wrong result of each set, since the model is wrong from then on. */
+export function checkCommands(history: readonly Operation[]): Finding[] {
+  const wrong = history.filter(
+    (each) => isAnswered(each) && !each.input.expected.some((reply) => matches(reply, each.output?.reply)),
+  );
+  const firstOfSet = new Map(wrong.toReversed().map((each) => [each.input.set, each]));
+  return [...firstOfSet].map(([set, operation]) => {
+    const { op, expected } = operation.input;
+    const before = history.slice(0, history.indexOf(operation));
+    const causes = before.filter(({ input, isRefused }) => input.set === set && input.op !== "inspect" && !isRefused);
+    const what = op === "inspect" ? "a read of the keys" : op;
+    return {
+      kind: "wrong-result",
+      sentence: `${podOf(operation)} answered ${what} with ${textOf(operation.output?.reply)}, but after the commands before it, a single server answers ${expected.map(textOf).join(" or ")}.`,
+      operations: [...causes, operation].slice(-MAX_EVIDENCE),
+    };
+  });
+}

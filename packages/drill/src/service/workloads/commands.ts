@@ -1,0 +1,105 @@
+/**
+ * Sends many kinds of command, each with the reply that a model predicts. Its rounds outlast all faults, so they also show
+ * what a restart or a snapshot does to old data of every kind.
+ */
+import type { CommandInput, CommandOutput as Out } from "../../anomalies/commands.ts";
+import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
+
+export type Prediction<Request> = readonly [request: Request, reply: unknown];
+
+/** How a single server treats a few keys. `State` must survive `structuredClone`. */
+export interface DataModel<State, Request> {
+  /** `kind` counts a client's sets of keys. */
+  create(kind: number): State;
+  /** Makes up a command, and applies it to `state`. Returns undefined if there is none for this state. */
+  plan(op: string, state: State, round: Round): Prediction<Request> | undefined;
+  /** A read of all the keys. */
+  inspect(state: State): Prediction<Request>;
+  /** Each of these is sent once more for each time that it is listed. */
+  readonly favourites: readonly string[];
+  /** Is sent first, to find out whether the model applies to the service. */
+  readonly probe?: Request;
+  /** Completes the state after a command with what the service has chosen. */
+  learn?(state: State, op: string, output: Out, round: Round): void;
+  cleanUp?(state: State): readonly Request[];
+}
+
+interface KeySet<State> {
+  readonly number: number;
+  state: State;
+  /** What a command without an answer makes of it, at any later time or never. */
+  uncertain?: State;
+}
+
+const CLIENTS = 3;
+const SETS_PER_CLIENT = 5;
+/** How often a set is read after a command, and how often any other set is. */
+const INSPECT_SHARE = 0.5;
+const REVISIT_SHARE = 0.1;
+
+export function planCommands<State, Request>(
+  model: DataModel<State, Request>,
+  round: Round,
+): RoundPlan<CommandInput<Request>, Out> {
+  type In = CommandInput<Request>;
+  const { random, operations } = round;
+  const ops = [...operations, ...model.favourites.filter((op) => operations.includes(op))];
+  const sets: KeySet<State>[] = [];
+  let turn = 0;
+  const create = (kind: number): KeySet<State> => {
+    sets.push({ number: sets.length, state: model.create(kind) });
+    return sets.at(-1) as KeySet<State>;
+  };
+  function* inspect({ number, state, uncertain }: KeySet<State>): Script<In, Out> {
+    const [request, reply] = model.inspect(state);
+    const expected = uncertain ? [reply, model.inspect(uncertain)[1]] : [reply];
+    yield* untilAnswered<In, Out>({ op: "inspect", set: number, request, expected });
+  }
+  /** Finds a set to which the command applies. */
+  function choose(op: string, own: readonly KeySet<State>[]) {
+    const first = random.int(own.length);
+    for (const set of [...own.slice(first), ...own.slice(0, first)]) {
+      const next = structuredClone(set.state);
+      const prediction = model.plan(op, next, round);
+      if (prediction) return { set, next, prediction };
+    }
+    return undefined;
+  }
+  function* client(): Script<In, Out> {
+    const own = Array.from({ length: SETS_PER_CLIENT }, (_, kind) => create(kind));
+    if (model.probe) yield* untilAnswered<In, Out>({ op: "probe", set: -1, request: model.probe, expected: [null] });
+    for (;;) {
+      // Taking turns covers all commands soon, and the skips vary their order.
+      turn += 1 + Number(turn >= ops.length) * random.int(3);
+      const op = ops[turn % ops.length] as string;
+      const chosen = choose(op, own);
+      if (chosen) {
+        const { set, next, prediction } = chosen;
+        const outcome = yield { op, set: set.number, request: prediction[0], expected: [prediction[1]] };
+        if (outcome.kind === "done") {
+          model.learn?.(next, op, outcome.output, round);
+          set.state = next;
+        } else if (outcome.kind === "unknown") {
+          set.uncertain = next;
+          own[own.indexOf(set)] = create(own.indexOf(set));
+        }
+        // The read outlasts an outage, in which each further write would cost a set.
+        if (outcome.kind !== "done" || random.chance(INSPECT_SHARE)) yield* inspect(set);
+      }
+      if (!chosen || random.chance(REVISIT_SHARE))
+        yield* inspect(random.pick([...own, ...sets.filter(({ uncertain }) => uncertain)]));
+    }
+  }
+  function* finish(): Script<In, Out> {
+    for (const set of sets) yield* inspect(set);
+  }
+  return {
+    clients: Array.from({ length: CLIENTS }, client),
+    finish: finish(),
+    get cleanUp() {
+      return sets.flatMap(({ number, state }) =>
+        (model.cleanUp?.(state) ?? []).map((request) => ({ op: "clear", set: number, request, expected: [] })),
+      );
+    },
+  };
+}
