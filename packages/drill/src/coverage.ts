@@ -12,6 +12,8 @@ export interface EarlierRounds {
   readonly failovers: number;
   /** Those that took full effect. */
   readonly faults: readonly FaultName[];
+  /** How often each fault was injected. */
+  readonly counts: Readonly<Partial<Record<FaultName, number>>>;
 }
 
 interface FaultsRun {
@@ -40,6 +42,7 @@ const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
   "loss of a disk": ["wipe"],
   "disk corruption": ["bit-flip", "lost-tail"],
   "a single cut link": ["cut-link"],
+  "broken connections": ["flaky-links"],
   "a leader that wakes up cut off": ["pause-partition"],
   "a crash during an election": ["election-crash"],
   "a power loss without the leader's disk": ["power-loss-failover"],
@@ -49,9 +52,9 @@ const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
 /** The faults that end the leader's process. It may be back before another member takes over. */
 const RESTARTS: readonly FaultName[] = ["kill", "kill-pod", "delete"];
 
-/** Whether another member led after the fault. A new term of the same member is no failover. */
-export const isFailover = ({ target, formerLeader = target, newLeader = formerLeader }: FaultReport): boolean =>
-  newLeader !== formerLeader;
+/** Whether another member led after the fault. Neither a new term of the same member nor a switchover is a failover. */
+export const isFailover = ({ fault, target, formerLeader = target, newLeader = formerLeader }: FaultReport): boolean =>
+  newLeader !== formerLeader && fault !== "switchover";
 
 /** The faults, and parts of faults, that were asked for and did not take place. */
 export const skippedOf = ({ skipped, faults }: FaultsRun): string[] => [
@@ -63,7 +66,10 @@ export const failoversOf = ({ faults, earlier }: FaultsRun): number =>
 
 /** A fault of which a part did not take place proves nothing about its class. */
 const effectiveFaults = ({ faults, earlier }: FaultsRun): FaultName[] => [
-  ...new Set([...(earlier?.faults ?? []), ...faults.flatMap(({ fault, untried }) => (untried ? [] : [fault]))]),
+  ...new Set([
+    ...(earlier?.faults ?? []),
+    ...faults.flatMap(({ fault, untried, includes = [] }) => (untried ? includes : [fault, ...includes])),
+  ]),
 ];
 
 type RoundReport = FaultsRun & Pick<EarlierRounds, "operations"> & Partial<Pick<EarlierRounds, "workloads">>;
@@ -72,6 +78,8 @@ type RoundReport = FaultsRun & Pick<EarlierRounds, "operations"> & Partial<Pick<
 export function tallyOf(run: RoundReport): EarlierRounds {
   const { earlier, workloads = [] } = run;
   const total = (kind: keyof OperationCounts): number => (earlier?.operations[kind] ?? 0) + run.operations[kind];
+  const counts = { ...earlier?.counts };
+  for (const { fault } of run.faults) counts[fault] = 1 + (counts[fault] ?? 0);
   return {
     rounds: (earlier?.rounds ?? 0) + 1,
     operations: {
@@ -83,6 +91,7 @@ export function tallyOf(run: RoundReport): EarlierRounds {
     workloads,
     failovers: failoversOf(run),
     faults: effectiveFaults(run),
+    counts,
   };
 }
 

@@ -46,7 +46,7 @@ export interface RunDrillOptions {
    * lighter, and stops at the first anomaly. Default: not at all.
    */
   readonly rounds?: number | undefined;
-  /** Repeats the whole drill with new seeds for this long. The default plan then has no limit of two minutes. */
+  /** Repeats the whole drill with new seeds for this long. Each round begins with the faults that have run least often. */
   readonly durationMs?: number | undefined;
   readonly seed: number;
   readonly clients: number;
@@ -151,6 +151,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
+    const triedOtherwise = [...(earlier?.faults ?? []), ...run.reports.flatMap(({ includes = [] }) => includes)];
     const ofWorkloads = workloads.facts();
     const facts = {
       system,
@@ -161,7 +162,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       clients,
       mix: load.mix,
       faults: run.reports,
-      skipped: run.skipped.filter(({ fault }) => !earlier?.faults.includes(fault)),
+      skipped: run.skipped.filter(({ fault }) => !triedOtherwise.includes(fault)),
       ...(earlier && { earlier }),
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { copiesOf } from "@coracle/backup";
 import { Random } from "@coracle/sim";
+import { Admissions } from "./admissions.ts";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { faultReportOf } from "./fault-report.ts";
@@ -47,17 +48,20 @@ export type FaultRunOptions = Pick<
 const QUIET_MS = 1000;
 /** How long a fault that forces a failover stays in force after the new leader's first write. */
 const HOLD_AFTER_FAILOVER_MS = 500;
-/** In the default plan it outlasts a client's timeout, so that new requests wait at a frozen leader when it wakes up. */
+/** The same in the default plan, for a fault that `outlastsClients`. */
 const PLAN_HOLD_IN_TIME_LIMITS = 1.5;
 /** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
-const BURST_MS = 200;
+const BURST_MS = 300;
 const POLL_MS = 25;
 export const NO_FAILOVER = "a failover";
+/** Each question connects to all members, which may need the CPU time to start. */
+const SETTLE_POLL_MS = 100;
 /** For conditions that ask the API server, such as the end of a rollout. */
 const API_POLL_MS = 200;
 
 export class FaultRun {
   readonly data: DataWatch;
+  readonly #admissions: Admissions;
   readonly #random: Random;
   readonly #options: FaultRunOptions;
   readonly #recorder: HistoryRecorder<unknown, unknown>;
@@ -90,6 +94,7 @@ export class FaultRun {
     this.#log = options.report;
     this.#timeoutMs = options.timeoutMs;
     this.#random = new Random(options.seed);
+    this.#admissions = new Admissions(options.plugin, members);
     this.data = new DataWatch({ ...options, report: (line) => this.#log(line) });
   }
 
@@ -116,17 +121,18 @@ export class FaultRun {
   async #followPlan(facts: PlanFacts): Promise<boolean> {
     const { earlier, endsAtMs } = this.#options;
     const usual = defaultPlan(facts, this.#random);
-    const plan = earlier ? reordered(usual, this.#random) : usual;
-    const startedAt = this.#recorder.now();
+    const plan = earlier ? reordered(usual, earlier, this.#random) : usual;
+    const [startedAt, doneBefore] = [this.#recorder.now(), this.#reports.length];
     for (const [n, step] of plan.entries()) {
-      if (this.#load?.hasAnomaly()) {
+      if (this.#load?.hasAnomaly() || this.data.hasFindings || this.#reports.some(({ broken }) => broken?.length)) {
         this.#options.report("an anomaly is proven, so the other faults are left out");
         return true;
       }
       const { fault } = step;
       if (isNeedless(step, this.#reports) || this.#skipped.some((each) => each.fault === fault)) continue;
       const leftMs = endsAtMs === undefined ? undefined : endsAtMs - performance.now();
-      const reason = whySkipped(step, this.#reports, this.#recorder.now() - startedAt, leftMs);
+      const [done, elapsedMs] = [this.#reports.slice(doneBefore), this.#recorder.now() - startedAt];
+      const reason = whySkipped(step, { done, elapsedMs, leftMs, earlier });
       if (reason === undefined) {
         this.#load?.burst(BURST_MS);
         await this.#sleep(BURST_MS);
@@ -159,9 +165,9 @@ export class FaultRun {
       throw new DrillError(error.code, `${reason} No fault was injected${scope}.`, { cause: error });
     });
     await this.data.begin();
-    const { rounds, context, plugin } = this.#options;
-    if (rounds === undefined) return;
-    this.#plan = await preparePlan(context, plugin, this.#members.pods());
+    await this.#admissions.takeNew();
+    if (this.#options.rounds === undefined) return;
+    this.#plan = await preparePlan(this.#options, this.#members.pods());
     // The members were frozen while their volumes were copied.
     await this.#waitUntilSettled();
   }
@@ -169,15 +175,19 @@ export class FaultRun {
   /** Waits until the system has settled: all members are ready and caught up, and one of them leads. */
   async #waitUntilSettled(timeoutMs?: number): Promise<void> {
     const members = this.#members;
-    await this.#wait(async () => {
-      const pods = members.pods();
-      const missing = missingReadyPods(pods, this.#podCount);
-      if (missing !== undefined) return missing;
-      // The plug-in may probe the leader, so its answer counts only if the leader was known before it was asked.
-      const leaderPending = this.#terms.pendingReason();
-      const unsettled = await this.#options.plugin.unsettled(members, pods.length);
-      return leaderPending ?? unsettled ?? this.#terms.pendingReason();
-    }, timeoutMs);
+    await this.#wait(
+      async () => {
+        const pods = members.pods();
+        const missing = missingReadyPods(pods, this.#podCount);
+        if (missing !== undefined) return missing;
+        // The plug-in may probe the leader, so its answer counts only if the leader was known before it was asked.
+        const leaderPending = this.#terms.pendingReason();
+        const unsettled = await this.#options.plugin.unsettled(members, pods.length);
+        return leaderPending ?? unsettled ?? this.#terms.pendingReason();
+      },
+      timeoutMs,
+      SETTLE_POLL_MS,
+    );
     this.#podCount = members.pods().length;
   }
 
@@ -200,13 +210,18 @@ export class FaultRun {
     await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
     let atMs = this.#recorder.now();
-    const input = this.#inputOf(name, termBefore, report, () => {
-      [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
-    });
+    const input = this.#inputOf(
+      name,
+      () => termBefore,
+      report,
+      () => {
+        [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
+      },
+    );
     let injection: Injection;
     this.#currentReport = () => this.#reportOf(name, input, { how: "" }, atMs, termBefore);
     try {
-      injection = await this.#injectAndHeal(name, input, termBefore, report);
+      injection = await this.#injectAndHeal(name, input, () => termBefore);
     } catch (error) {
       if (!isDrillError(error, "impossible")) throw error;
       this.#currentReport = undefined;
@@ -225,36 +240,36 @@ export class FaultRun {
     };
     let faultReport = await reportRecovery();
     if (await this.data.awaitRepair()) faultReport = await reportRecovery();
-    if (faultReport.newLeader === undefined) {
+    if (faultReport.newLeader === undefined && !this.#plan) {
       // A leader may have served on while its Lease expired. The election that follows belongs to this fault.
       await this.#wait(() => (this.#terms.isRenewedSince(healedAt) ? undefined : "the Lease to be renewed"));
       if (this.#terms.after(termBefore)) faultReport = await reportRecovery();
     }
     this.#currentReport = undefined;
     const notes = [...(faultReport.notes ?? []), ...this.data.takeNotes()];
-    this.#reports.push({ ...faultReport, ...(notes.length > 0 && { notes }) });
+    const admitted = await this.#admissions.takeNew();
+    const broken = [...(faultReport.broken ?? []), ...(faults[name].damagesDisk ? [] : admitted)];
+    this.#reports.push({ ...faultReport, ...(notes.length > 0 && { notes }), ...(broken.length > 0 && { broken }) });
     report(`${faultReport.newLeader ?? "no other"} leads; ${Math.round(faultReport.downtimeMs)} ms without a write`);
   }
 
   /** Injects a fault and undoes it. Rejects with `impossible` if the cluster does not support what the fault needs. */
-  async #injectAndHeal(
-    name: FaultName,
-    input: FaultInput,
-    termBefore: number,
-    report: (line: string) => void,
-  ): Promise<Injection> {
+  async #injectAndHeal(name: FaultName, input: FaultInput, termBefore: () => number): Promise<Injection> {
     const { endsTerm, minReplicas = 1 } = faults[name];
     const replicas = 1 + copiesOf(input.pod, input.pods()).length;
     if (replicas < minReplicas)
       throw new DrillError("impossible", `it needs ${minReplicas} replicas or more, and the workload has ${replicas}`);
     let injection = await faults[name].inject(input);
     if (this.#plan) this.#load?.burst(BURST_MS);
-    report(injection.how);
-    const afterFailoverMs = this.#plan ? PLAN_HOLD_IN_TIME_LIMITS * timeLimitMs(this.#members) : HOLD_AFTER_FAILOVER_MS;
+    input.log(injection.how);
+    const isLong = this.#plan && injection.outlastsClients;
+    const afterFailoverMs = isLong ? PLAN_HOLD_IN_TIME_LIMITS * timeLimitMs(this.#members) : HOLD_AFTER_FAILOVER_MS;
     try {
-      if (endsTerm && !(await this.#awaitFailover(input, injection, termBefore)))
+      if (endsTerm && !(await this.#awaitFailover(input, injection, termBefore())))
         injection = { ...injection, findings: () => ({ untried: `${NO_FAILOVER} under ${name}` }) };
       await injection.completed?.();
+      // Only now can a deposed leader give an answer that is provably stale.
+      if (this.#plan && endsTerm && injection.heal) this.#load?.burst(HOLD_AFTER_FAILOVER_MS);
       if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : afterFailoverMs);
     } finally {
       await injection.heal?.();
@@ -287,7 +302,7 @@ export class FaultRun {
       );
   }
 
-  #inputOf(fault: FaultName, termBefore: number, log: FaultInput["log"], markStart: () => void): FaultInput {
+  #inputOf(fault: FaultName, termBefore: () => number, log: FaultInput["log"], markStart: () => void): FaultInput {
     const { context, plugin, holdMs, timeoutMs, shardCounts, earlier } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -309,15 +324,15 @@ export class FaultRun {
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
-      newLeaders: () => this.#leadersAfter(termBefore),
+      newLeaders: () => this.#leadersAfter(termBefore()),
       data: this.data,
       random: () => this.#random.next(),
       pause: (forMs) => this.#sleep(forMs),
       markStart,
-      repetition: this.#countOf(fault) + (earlier?.rounds ?? 0),
+      repetition: this.#countOf(fault) + (earlier?.counts[fault] ?? 0),
       burst: (forMs) => this.#load?.burst(forMs),
       settle: () => this.#waitUntilSettled(),
-      hasSuccessorWritten: () => !this.#pendingWriteSince(this.#terms.after(termBefore)?.atMs ?? Infinity),
+      hasSuccessorWritten: () => !this.#pendingWriteSince(this.#terms.after(termBefore())?.atMs ?? Infinity),
       failoverTimeoutMs: this.#plan && Math.min(timeoutMs, failoverTimeoutMs(this.#reports, fault)),
       log,
     };

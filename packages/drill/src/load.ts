@@ -8,15 +8,15 @@ import { percentile } from "./percentile.ts";
 import type { Access, DrillClient, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
 import { isCounter } from "./plugin.ts";
 import type { HistoryRecorder } from "./recorder.ts";
-import { backoffMs } from "./time-limit.ts";
+import { backoffMs, lightPauseMs } from "./time-limit.ts";
 
 /** Think time between a client's operations. It leaves CPU time to the system, and keeps histories checkable. */
 const THINK_MS = 4;
 /** The mean think time of a light load. It leaves a small machine the CPU time for the system's own timeouts. */
-const LIGHT_THINK_MS = 160;
+const LIGHT_THINK_MS = 320;
 /** The same for the reader and the writer that stay with each member. */
-const MEMBER_READ_MS = 60;
-const MEMBER_WRITE_MS = 120;
+const MEMBER_READ_MS = 80;
+const MEMBER_WRITE_MS = 160;
 /** How many of the last writes count as recent. */
 const RECENT_WRITES = 8;
 /** How many keys are also read back at each member. */
@@ -101,7 +101,8 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         // A follower may always turn these clients away, so their failures are no sign of an outage.
         else if (isWrite && outcome.kind === "unknown") recorder.history.push({ ...call, member });
         failures = outcome.kind === "done" ? 0 : failures + 1;
-        await delay(Math.max(thinkMs(clientRandom), backoffMs(failures, options.access, clientRandom.next())));
+        const pauseMs = options.isLight && !isBursting() ? lightPauseMs : backoffMs;
+        await delay(Math.max(thinkMs(clientRandom), pauseMs(failures, options.access, clientRandom.next())));
       }
     } finally {
       client?.close();

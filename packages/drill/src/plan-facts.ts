@@ -9,14 +9,21 @@ import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import type { Members } from "./members.ts";
 import type { PlanFacts } from "./plan.ts";
 import { type DrillPlugin, isCounter } from "./plugin.ts";
+import type { Round } from "./rounds.ts";
+import type { DataChecks } from "./storage/data-watch.ts";
 
 /** The kubelet's back-off is 0, 10, 20 and then 40 s. It starts again once a container has run for ten minutes. */
 const MAX_QUICK_RESTARTS = 3;
 const BACKOFF_RESET_MS = 600_000;
 
+interface PlanOptions extends Pick<Round, "endsAtMs"> {
+  readonly context: DrillContext;
+  readonly plugin: DrillPlugin;
+  readonly dataChecks?: DataChecks | undefined;
+}
+
 export async function preparePlan(
-  context: DrillContext,
-  plugin: DrillPlugin,
+  { context, plugin, dataChecks, endsAtMs }: PlanOptions,
   pods: readonly Pod[],
 ): Promise<PlanFacts> {
   const isEmbedded = await isEmbeddedCluster(context);
@@ -28,6 +35,9 @@ export async function preparePlan(
     isCounter: isCounter(plugin),
     allowsWipe: plugin.allowWipe === true,
     hasSnapshots: plugin.snapshots !== undefined,
+    hasSwitchover: plugin.handOver !== undefined,
+    checksData: dataChecks !== undefined,
+    isLong: endsAtMs !== undefined,
     whyNoCopy: isEmbedded ? await context.keepVolumes?.(pods).then(() => undefined, reasonIfImpossible) : undefined,
   };
 }

@@ -1,14 +1,13 @@
 /**
  * Decides which faults a drill injects if it is given none, and when it leaves one out. Pure.
  *
- * The order matters. The drill stops at the first anomaly, so faults that show one cause clearly come before those that
- * mix several. A slow service runs out of time, so those that find the most come early.
+ * The order matters, because a slow machine runs out of time. First come the faults that restart no member, and so take
+ * seconds. Then come two that combine most of what can happen to disks, and last those that add the least to these.
  */
 import type { Random } from "@coracle/sim";
-import { isFailover } from "./coverage.ts";
+import { type EarlierRounds, isFailover } from "./coverage.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
-import { percentile } from "./percentile.ts";
 import { RUN_ANYWAY } from "./report.ts";
 
 export interface PlanFacts {
@@ -25,6 +24,11 @@ export interface PlanFacts {
   readonly allowsWipe: boolean;
   /** Whether the plug-in can bring snapshots about. */
   readonly hasSnapshots: boolean;
+  readonly hasSwitchover: boolean;
+  /** Whether members check their own data, and so can repair it. */
+  readonly checksData: boolean;
+  /** Whether the drill has a duration, and so time for faults that find less. */
+  readonly isLong: boolean;
   /** Why no copy of the volumes is kept, if one is needed and there is none. */
   readonly whyNoCopy?: string | undefined;
 }
@@ -40,12 +44,28 @@ export interface Step {
 }
 
 /** The last fault should end by then, which leaves time to read back and check within two minutes. */
-const BUDGET_MS = 105_000;
+const BUDGET_MS = 110_000;
 /** More than Patroni's TTL and Sentinel's down-after-milliseconds, which are both 30 s by default. */
 const FIRST_FAILOVER_TIMEOUT_MS = 45_000;
 const MIN_FAILOVER_TIMEOUT_MS = 8000;
-/** What a slow fault may add: members that have just started often wait until the leader's Lease has run out. */
-const SLOW_FAULT_MS = 20_000;
+/** How long a fault takes, as a multiple of a failover in which no member starts. The others count as 1. */
+const COSTS: Readonly<Partial<Record<FaultName, number>>> = {
+  switchover: 0.5,
+  kill: 2,
+  delete: 2,
+  wipe: 2,
+  "power-loss-one": 2,
+  "bit-flip": 3,
+  "lost-tail": 3,
+  reboot: 3,
+  "power-loss": 3,
+  "election-crash": 4,
+  "old-volume": 4,
+  snapshot: 5,
+  "power-loss-failover": 5,
+};
+
+const costOf = ({ fault }: { readonly fault: FaultName }): number => COSTS[fault] ?? 1;
 
 export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const { isEmbedded, replicas, dataOutlives, whyNoCopy } = facts;
@@ -71,24 +91,35 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const stall: Step = { fault: "pause-followers" };
   const cutLink = ofThree({ fault: "cut-link", needsFailover });
   const lagging = ofThree({ fault: "lagging-follower", needsFailover });
+  const switchover: Step[] = facts.hasSwitchover ? [{ fault: "switchover" }] : [];
   const wipe: Step[] = facts.allowsWipe ? [{ fault: "wipe", refusal: inMemory ?? whyNoCopy, needsFailover }] : [];
+  const damage = facts.allowsWipe && facts.checksData ? (["old-volume", "bit-flip", "lost-tail"] as const) : [];
+  const rare: Step[] = [
+    ...(["api-away", "clock-forward", "disk-slow"] as const).map((fault) => ({ fault })),
+    ...(["delete", "power-loss-one", "disk-full", ...damage] as const).map((fault) => risky(fault)),
+  ];
   return [
     // Every increment without an answer can hide one that was applied twice, and a failover leaves many.
     ...(facts.isCounter ? [stall] : []),
-    { fault: "partition" },
+    // Among five, a leader that is alone can't show that it takes two members for a majority.
+    ...(replicas >= 5 ? [{ fault: "minority" } as const] : []),
+    { fault: "partition", insteadOf: ["minority"] },
     { fault: "pause-partition" },
     { fault: "pause", insteadOf: ["pause-partition"] },
+    { fault: "flaky-links" },
     ...cutLink,
-    ...kill,
-    ...ofThree(risky("power-loss-failover", { needsFailover })),
-    risky("power-loss", { insteadOf: ["power-loss-failover"] }),
+    // All members restart before the followers lose power, which then meets files that were opened again.
     ...(facts.hasSnapshots ? ofThree(risky("snapshot")) : []),
-    risky("reboot", { insteadOf: ["snapshot"] }),
-    ...shuffled<Step>([{ fault: "clock-partition", needsFailover }, ...lagging, ...wipe], random),
+    risky("power-loss", { insteadOf: ["snapshot"] }),
+    ...ofThree(risky("power-loss-failover", { needsFailover })),
+    risky("reboot", { insteadOf: ["snapshot", "power-loss-failover"] }),
     ...ofThree(risky("election-crash", { needsFailover })),
-    ...shuffled<Step>([risky("power-loss"), ...cutLink, ...lagging, stall, { fault: "clock-back" }], random),
+    ...shuffled<Step>([{ fault: "clock-partition", needsFailover }, ...lagging, ...switchover], random),
+    ...kill,
+    ...shuffled<Step>([...cutLink, ...lagging, ...wipe, stall, { fault: "clock-back" }], random),
     // By now even a service without ballast may have snapshots. This makes every member load its own.
     risky("reboot"),
+    ...(facts.isLong ? shuffled(rare, random) : []),
   ];
 }
 
@@ -97,37 +128,40 @@ function whyInMemory({ dataOutlives, isInMemory }: PlanFacts): string | undefine
   return isInMemory ? "the leader keeps its writes only in memory, so it would erase them" : undefined;
 }
 
-/**
- * Another order for a later round. `partition` stays ahead to show a failover, and `kill` to come before the restarts that
- * make the kubelet back off.
- */
-export function reordered(plan: readonly Step[], random: Random): Step[] {
-  const staysAhead = ({ fault }: Step): boolean => fault === "partition" || fault === "kill";
-  const others = plan.filter((step) => !staysAhead(step));
-  return [...plan.filter(staysAhead), ...shuffled(others, random)];
+/** The order of a later round: the faults that have run least often come first, and equal ones in a random order. */
+export function reordered(plan: readonly Step[], { counts }: Pick<EarlierRounds, "counts">, random: Random): Step[] {
+  const steps = shuffled(plan, random);
+  const turnOf = ({ fault }: Step, at: number): number =>
+    (counts[fault] ?? 0) + steps.slice(0, at).filter((step) => step.fault === fault).length;
+  return steps
+    .map((step, at) => ({ step, turn: turnOf(step, at) }))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ step }) => step);
 }
 
 /** Whether the step adds nothing to the faults so far. */
 export const isNeedless = ({ insteadOf = [] }: Step, done: readonly FaultReport[]): boolean =>
   done.some(({ fault }) => insteadOf.includes(fault));
 
-/**
- * Why a step is skipped after the faults so far; undefined if it runs. `leftMs` is what remains of a drill with a
- * duration, which has no other limit.
- */
-export function whySkipped(
-  step: Step,
-  done: readonly FaultReport[],
-  elapsedMs: number,
-  leftMs?: number,
-): string | undefined {
+export interface RoundProgress {
+  readonly done: readonly FaultReport[];
+  /** Since the round's first fault. */
+  readonly elapsedMs: number;
+  /** What remains of a drill with a duration. */
+  readonly leftMs?: number | undefined;
+  readonly earlier?: Pick<EarlierRounds, "failovers"> | undefined;
+}
+
+/** Why a step is skipped after the faults so far; undefined if it runs. A round's first fault always has the time. */
+export function whySkipped(step: Step, { done, elapsedMs, leftMs, earlier }: RoundProgress): string | undefined {
   const advice = `${RUN_ANYWAY} ${step.fault}`;
   if (step.refusal !== undefined) return `${step.refusal}. ${advice}`;
-  if (step.needsFailover && !done.some(isFailover)) return "no other member has taken over under simpler faults";
-  if (leftMs !== undefined) return leftMs <= 0 && done.length > 0 ? `the time was up. ${advice}` : undefined;
-  const times = done.map(({ recoveredMs }) => recoveredMs);
-  const expectedMs = percentile(times, 0.5) + (faults[step.fault].isSlow ? SLOW_FAULT_MS : 0);
-  return elapsedMs + expectedMs > BUDGET_MS ? `the drill would take more than two minutes. ${advice}` : undefined;
+  if (step.needsFailover && !earlier?.failovers && !done.some(isFailover))
+    return "no other member has taken over under simpler faults";
+  if (done.length === 0) return undefined;
+  const expectedMs = (costOf(step) * elapsedMs) / done.reduce((sum, report) => sum + costOf(report), 0);
+  if (expectedMs <= Math.min(BUDGET_MS - elapsedMs, leftMs ?? Infinity)) return undefined;
+  return `${leftMs === undefined ? "the drill would take more than two minutes" : "the time was up"}. ${advice}`;
 }
 
 /** How long the leader stays away if nobody takes over. A service may rightly refuse to promote a member that lags. */

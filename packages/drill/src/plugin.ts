@@ -129,8 +129,11 @@ export interface LogRange {
 
 /** What the fault `snapshot` needs. */
 export interface SnapshotsPlugin {
-  /** With less ballast, no follower needs a snapshot. If that much would take too long, the drill stops early. */
-  readonly minBallastBytes?: number;
+  /**
+   * For a system that keeps too much log to outrun a follower, but sends a snapshot to an empty one. The fault then adds
+   * ballast once, and deletes a follower's disk. That needs `allowWipe`.
+   */
+  readonly needsEmptyDisk?: boolean;
   /** Undefined if the member does not tell. */
   logOf(access: Access, member: Member): Promise<LogRange | undefined>;
   /** Makes the log grow by a few MiB, without leaving data behind. Resolves with the number of bytes. */
@@ -163,7 +166,10 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   connectTo?(access: Access, member: string): DrillClient<In, Out>;
   /** A sentence for the report on what the clients have assumed, or have not checked. */
   note?(access: Access): string | undefined;
-  /** Adds `wipe` to the default plan on the embedded cluster. Only for a system whose empty members rejoin unaided. */
+  /**
+   * Lets the default plan and `power-loss-failover` delete one member's disk, on the embedded cluster. Only for a system
+   * whose empty members rejoin unaided.
+   */
   readonly allowWipe?: boolean | undefined;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
@@ -179,6 +185,13 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   heavy?(access: Access, leader: Member, prefix: string): HeavyWork | Promise<HeavyWork>;
   readonly shards?: ShardsPlugin;
   readonly snapshots?: SnapshotsPlugin;
+  /** Asks the leader to make that member lead, for the faults `switchover` and `snapshot`. Rejects if it refuses. */
+  handOver?(access: Access, leader: Member, to: string): Promise<unknown>;
+  /**
+   * What members say themselves of acknowledged writes that their disks lacked, as sentences. A system may make up for
+   * that before a client notices. A new sentence fails the drill, unless a fault has damaged a disk.
+   */
+  admittedLosses?(access: Access): Promise<readonly string[]>;
   /** Whether the member keeps its writes on disk; undefined if unknown. If not, the default plan kills no member. */
   isPersistent?(access: Access, member: Member): Promise<boolean | undefined>;
   /** What runs beside the operations above, by name. */

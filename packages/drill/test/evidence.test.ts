@@ -122,6 +122,7 @@ it("does not name one pod as the target of a fault that hit all", () => {
 });
 
 it("does not call a fault impossible for which there was no time", () => {
-  const skipped = [{ fault: "reboot", reason: whySkipped({ fault: "reboot" }, [], 200_000) as string }] as const;
+  const reason = whySkipped({ fault: "reboot" }, { done: [{ fault: "partition" }], elapsedMs: 200_000 });
+  const skipped = [{ fault: "reboot", reason }] as const;
   expect(summaryOf(reportWith({ skipped }))).toContain("reboot was skipped: the drill would take more");
 });

@@ -42,6 +42,11 @@ it("the summary counts the operations of all rounds", async () => {
   expect(summaryOf(report)).toContain("30 writes and 12 reads acknowledged, 6 refused, 3 without an answer");
 });
 
+it("the parts of a combined fault count as tested", async () => {
+  const { report } = await drillFor(250, [{ faults: [{ fault: "power-loss-failover", includes: ["wipe"] }] }]);
+  expect(untriedOf(report)).not.toContain("loss of a disk");
+});
+
 it("an operation is covered if any round has checked it", () => {
   const lists = (...operations) => [{ name: "lists", isChosen: true, operations, anomalies: [] }];
   const never = (name: string) => ({ name, checked: 0, reason: "none" });

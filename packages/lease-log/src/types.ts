@@ -190,6 +190,8 @@ export interface LogStatus {
   readonly abstention?: string | undefined;
   /** While it follows no primary: whether its disk has none of the data that the Lease names, or may lack some. */
   readonly lostData?: "all" | "some" | undefined;
+  /** What this process last found, as the primary, of a committed entry that a replica has and it lacks. Since 0.3.0. */
+  readonly lastLoss?: string | undefined;
 }
 
 export interface ProposeOptions {

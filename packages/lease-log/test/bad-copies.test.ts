@@ -23,6 +23,13 @@ describe("a replica that has applied entries which the primary lacks", () => {
     });
   });
 
+  it("shows in the primary's status", () => {
+    const node = primaryOf(["a", "b"], 1);
+    expect(node.core.status(node.now).lastLoss).toBeUndefined();
+    answer(node);
+    expect(node.core.status(node.now).lastLoss).toMatch(/^b has applied entry \d+:20, which this disk has lost$/);
+  });
+
   it("is left alone by a primary that has acknowledged writes of its own", () => {
     const node = primaryOf(["a"], 1);
     node.step({ type: "propose", count: 1 });

@@ -23,10 +23,9 @@ import type { ReshardProgress } from "./shards/types.ts";
 
 const PORT = 5555;
 const HEAVY_MS = 120_000;
-/** The default of `LogLimits.retainBytes`. */
-const RETAINED_LOG_BYTES = 256 << 20;
-const BALLAST_BYTES = 8 << 20;
-const BALLAST_MS = 10_000;
+/** An empty member gets a snapshot if the log is larger than the data. */
+const BALLAST_BYTES = 4 << 20;
+const SLOW_COMMAND_MS = 10_000;
 
 export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = {
   port: PORT,
@@ -35,7 +34,8 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   ...registers,
   shards,
   snapshots: {
-    minBallastBytes: RETAINED_LOG_BYTES,
+    // A replica that is only away would have to miss 256 MiB.
+    needsEmptyDisk: true,
     async logOf(access, member) {
       const { firstIndex, last } = await statusOf(access, member);
       return firstIndex === undefined ? undefined : { firstIndex, lastIndex: last.index };
@@ -43,11 +43,22 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
     // The key does not exist, so only the log gets the value.
     async addBallast(access, leader) {
       const words = ["SET", `drill:ballast${SLOT_0_TAG}`, "b".repeat(BALLAST_BYTES), "XX"];
-      await callOnce(await targetOf(access, leader, BALLAST_MS), ...words);
+      await callOnce(await targetOf(access, leader, SLOW_COMMAND_MS), ...words);
       return BALLAST_BYTES;
     },
   },
   workloads,
+  allowWipe: true,
+  handOver: async (access, leader, to) =>
+    callOnce(await targetOf(access, leader, SLOW_COMMAND_MS), "FAILOVER", "TO", to),
+  async admittedLosses(access) {
+    const statuses = await Promise.all(
+      access.members().map((member) => statusOf(access, member).catch(() => undefined)),
+    );
+    return statuses.flatMap((status) =>
+      status?.lastLoss ? [`${status.id} became the primary without an acknowledged write: ${status.lastLoss}.`] : [],
+    );
+  },
   connect: (access) => registersAt(new RoutingClient(access)),
   connectTo: (access, member) => registersAt(new MemberClient(access, member)),
   processId: async (access, member) => (await statusOf(access, member)).pid,

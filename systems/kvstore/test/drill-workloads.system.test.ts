@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it } from "vitest";
@@ -48,4 +49,26 @@ it.each([
   await expect.poll(() => client.perform("a", { op: "set", value: "1" })).toMatchObject({ kind: "done" });
   client.close();
   expect(await findingsOf(drill.workloads[name], access, count)).toEqual([]);
+});
+
+it("after the drill's ballast, an empty member gets a snapshot, and can be made to lead", async () => {
+  await using group = await Group.create();
+  await Promise.all(["kvstore-0", "kvstore-1"].map((id) => group.start(id)));
+  const primary = await group.settled();
+  const access = accessTo(group);
+  const memberNamed = (id: string) => access.members().find(({ name }) => name === id);
+  const { id, stop } = group.members.find((member) => member !== primary);
+  await expect.poll(() => drill.unsettled(access, 2)).toBeUndefined();
+  await drill.snapshots.addBallast(access, memberNamed(primary.id));
+  expect(await drill.snapshots.logOf(access, memberNamed(id))).toMatchObject({ firstIndex: 1 });
+
+  await stop();
+  await rm(group.dirOf(id), { recursive: true });
+  await group.start(id);
+  await expect.poll(async () => (await drill.snapshots.logOf(access, memberNamed(id))).firstIndex).toBeGreaterThan(1);
+  await expect.poll(() => drill.unsettled(access, 2)).toBeUndefined();
+
+  await drill.handOver(access, memberNamed(primary.id), id);
+  expect((await group.primary()).id).toBe(id);
+  expect(await drill.admittedLosses(access)).toEqual([]);
 });

@@ -27,7 +27,7 @@ import { messageOf, systemCode, type WhitewaterErrorCode } from "./errors.ts";
 const PORT = 8090;
 const TIMEOUT_MS = 1500;
 const HEAVY_TIMEOUT_MS = 120_000;
-const BALLAST_TIMEOUT_MS = 10_000;
+const SLOW_TIMEOUT_MS = 10_000;
 /** Timeout for requests about the members, which are made all the time. */
 const STATUS_TIMEOUT_MS = 500;
 /** The members with the lowest ordinals vote; see MAX_VOTERS. */
@@ -61,10 +61,15 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   connectTo: memberClient,
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
+  allowWipe: true,
+  async handOver(access, leader, to) {
+    const request = { method: "POST", path: "/v1/leader", body: JSON.stringify({ to }) };
+    await requestJson(await targetOf(access, leader, SLOW_TIMEOUT_MS), request);
+  },
   snapshots: {
     logOf: async (access, member) => (await statusOf(access, member)).raft,
     addBallast: (access, leader) =>
-      addBallast(async (request) => sendRequest(await targetOf(access, leader, BALLAST_TIMEOUT_MS), request)),
+      addBallast(async (request) => sendRequest(await targetOf(access, leader, SLOW_TIMEOUT_MS), request)),
   },
   heavy: (access, leader, prefix) =>
     heavyWork(prefix, async (request) => sendRequest(await targetOf(access, leader, HEAVY_TIMEOUT_MS), request)),

@@ -8,10 +8,10 @@ import type { CommandDefinition } from "./types.ts";
 const dryRun = { flags: "--dry-run", description: "show what would be deleted and lost, and change nothing" };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
-const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard; \
+const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard, switchover; \
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
 bit-flip, lost-tail, old-volume, power-loss, power-loss-one, reboot, pause-followers, lagging-follower, clock-partition, \
-pause-partition, cut-link, election-crash, power-loss-failover, snapshot`;
+pause-partition, cut-link, election-crash, power-loss-failover, snapshot, flaky-links`;
 const DEFAULT_FAULTS = `default: partitions, pauses, crashes and more, as far as they can take effect, for at most two minutes; but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
 mojave: kill, delete, partition, outage, power-loss, wipe. A wipe deletes one member's data, and is no default with --context`;
 
@@ -115,7 +115,7 @@ export const commands: readonly CommandDefinition[] = [
       },
       {
         flags: "--duration <time>",
-        description: "for a store: go on for that long, such as 10m or 8h, in rounds with new seeds and orders",
+        description: "for a store: go on for that long, such as 10m or 8h, in rounds with new seeds and further faults",
       },
       {
         flags: "--shards <counts>",

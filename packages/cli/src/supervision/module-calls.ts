@@ -7,7 +7,7 @@ import { failModule, heartbeat, moduleFailure, moduleTimeoutMs, setLimits } from
 /** How long calls get to settle after the last fault was undone. The drill aborts its probes before that. */
 const SETTLE_MS = 6000;
 /** These may reject when a member gives no answer. */
-const MAY_REJECT = new Set(["leader", "processId"]);
+const MAY_REJECT = new Set(["leader", "processId", "handOver"]);
 /** The results of these have functions that are watched too. */
 const FACTORIES = /^(connect.*|heavy)$/;
 

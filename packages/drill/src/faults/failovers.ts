@@ -1,8 +1,21 @@
 /** Failovers under hard conditions, on the embedded cluster. A correct service loses nothing in any of them. */
 import { nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { requireEmbeddedCluster, strike } from "./fault-objects.ts";
-import { chooseFollower, followersOf, type Heal, healOnError, inject, otherwise, rebootPods, sleep } from "./steps.ts";
+import { requireCopies } from "../storage/copies.ts";
+import { requireEmbeddedCluster } from "./fault-objects.ts";
+import {
+  awaitBriefly,
+  chooseFollower,
+  cutPower,
+  deleteDisk,
+  followersOf,
+  type Heal,
+  healOnError,
+  inject,
+  otherwise,
+  rebootPods,
+  sleep,
+} from "./steps.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 /** How long a deposed leader stays cut off after it has woken up. */
@@ -17,12 +30,8 @@ const SLOW_SYNC_MS = 100;
 const STRIKE_MS = 2000;
 
 /** Resolves with whether a new term has begun within that time. */
-async function awaitTerm(input: FaultInput, limitMs: number): Promise<boolean> {
-  const endsAt = performance.now() + Math.min(limitMs, input.timeoutMs / 2);
-  const hasBegun = () => input.newLeaders().length > 0;
-  await input.wait(() => (hasBegun() || performance.now() > endsAt ? undefined : "an election"));
-  return hasBegun();
-}
+const awaitTerm = (input: FaultInput, limitMs: number): Promise<boolean> =>
+  awaitBriefly(input, "an election", () => input.newLeaders().length > 0, limitMs);
 
 /** Does nothing to a service that has no Lease. */
 const refuseLeaseWrites = (input: FaultInput, pods: readonly Pod[]): Promise<Heal> =>
@@ -120,8 +129,9 @@ const electionCrash: Fault = {
  * an in-sync set, so all may lose power and one disk may be gone. With two members, or with a second disk gone, a
  * majority is lost, or a write may have had no other copy.
  *
- * The disk is not deleted. Its member stays frozen until the others have acknowledged writes without it, which makes
- * their history the one that counts. The leader's syncs go on to the end, so it acknowledges whatever the others confirm.
+ * The leader's syncs go on to the end, so it acknowledges whatever the others confirm. With `allowWipe`, its disk is
+ * then deleted, and the empty member takes part in the election. Otherwise it stays frozen until the others have
+ * acknowledged writes without it, which makes their history the one that counts.
  */
 const powerLossFailover: Fault = {
   endsTerm: true,
@@ -129,28 +139,38 @@ const powerLossFailover: Fault = {
   minReplicas: 3,
   summary: "all followers lose power, and must go on without the leader's disk (embedded cluster only)",
   async inject(input) {
-    const { context, holdMs, log, random = Math.random } = input;
-    const pods = followersOf(input).map(nameOf);
+    const { context, plugin, leader } = input;
+    await requireEmbeddedCluster(context);
+    if (plugin.allowWipe) await requireCopies({ ...context, ...input }, input.pod);
+    const followers = followersOf(input);
+    const outage = `${followers.map(nameOf).join(", ")} lost power`;
     let admit: Heal | undefined;
-    // Otherwise the leader could drop a follower from its in-sync set before it is frozen, and the other would rightly wait.
+    let mayWipe = false;
     const beforeStrike = async (): Promise<void> => {
-      admit = await refuseLeaseWrites(input, [input.pod]);
+      // This fixes an in-sync set. Otherwise the leader could drop the followers from it, and hold the only copy.
+      admit = await refuseLeaseWrites(input, [input.pod, ...followers]);
+      mayWipe = plugin.allowWipe === true && (await isSettled(input));
       input.burst?.(STRIKE_MS);
     };
-    const pause = (forMs: number) => sleep(input, forMs);
-    const spec = { kind: "power-loss", pods, afterMs: holdMs, seed: Math.floor(random() * 2 ** 32) };
-    try {
-      await strike({ ...context, log, pause, beforeStrike, markStart: () => input.markStart?.() }, spec);
+    const thaw = await cutPower(input, followers, input.holdMs, beforeStrike)
+      .then(() => inject(input, "pause", [input.pod]))
+      .finally(() => admit?.());
+    if (!mayWipe)
       return {
-        how: `${pods.join(", ")} lost power, and SIGSTOP in ${input.leader.name} until they go on without it`,
-        heal: await inject(input, "pause", [input.pod]),
+        how: `${outage}, and SIGSTOP in ${leader.name} until they go on without it`,
+        heal: thaw,
         findings: () => failoverFindings(input, "power-loss-failover"),
       };
-    } finally {
-      await admit?.();
-    }
+    await deleteDisk(input, input.pod).finally(thaw);
+    return { how: `${outage}, and ${leader.name} its disk`, findings: () => ({ includes: ["wipe"] }) };
   },
 };
+
+const isSettled = ({ plugin, context, pods }: FaultInput): Promise<boolean> =>
+  plugin.unsettled(context.access, pods().length).then(
+    (reason) => reason === undefined,
+    () => false,
+  );
 
 export const failoverFaults = {
   "pause-partition": pausePartition,

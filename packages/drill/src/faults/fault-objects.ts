@@ -86,17 +86,20 @@ export async function strike(
     markStart?(): void;
     /** Awaited when `afterMs` is over. */
     beforeStrike?(): Promise<void>;
+    /** How long `beforeStrike` may take. Default: a moment. */
+    readonly timeoutMs?: number;
   },
   { afterMs, ...spec }: Spec & { readonly kind: string; readonly afterMs?: number | undefined },
 ): Promise<Outcome> {
   const { kube, namespace } = context;
-  const latest = afterMs !== undefined && { afterMs: Math.min(afterMs + GRACE_MS, MAX_ARMED_MS) };
+  const graceMs = GRACE_MS + (context.beforeStrike ? (context.timeoutMs ?? 0) : 0);
+  const latest = afterMs !== undefined && { afterMs: Math.min(afterMs + graceMs, MAX_ARMED_MS) };
   context.markStart?.();
   const { id, remove } = await create(context, spec.kind, { ...spec, namespace, ...latest });
   try {
     if (afterMs !== undefined) {
       await waitForPhase(kube, id, ["Armed", "Active", "Over"]);
-      context.log(`strikes in ${afterMs / 1000} s`);
+      if (afterMs > 0) context.log(`strikes in ${afterMs / 1000} s`);
       const dueAt = performance.now() + afterMs;
       while (performance.now() < dueAt && (await statusOf(kube, id)).phase === "Armed")
         await context.pause(ARMED_POLL_MS);

@@ -9,6 +9,7 @@ import { reshard } from "./reshard.ts";
 import { sequenceFaults } from "./sequences.ts";
 import { snapshot } from "./snapshot.ts";
 import { storageFaults } from "./storage.ts";
+import { switchover } from "./switchover.ts";
 import type { Fault } from "./types.ts";
 
 export const faults = {
@@ -24,6 +25,7 @@ export const faults = {
   ...sequenceFaults,
   ...failoverFaults,
   snapshot,
+  switchover,
 } satisfies Readonly<Record<string, Fault>>;
 
 export type FaultName = keyof typeof faults;

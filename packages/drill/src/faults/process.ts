@@ -36,6 +36,7 @@ export const pause: Fault = {
   summary: "SIGSTOP to the leader's process until another leads, then SIGCONT",
   inject: async (input) => ({
     how: `SIGSTOP in ${input.leader.name}, later SIGCONT`,
+    outlastsClients: true,
     heal: await pauseProgram(input.context, targetOf(input), input.timeoutMs),
   }),
 };

@@ -38,6 +38,36 @@ const pauseFollowers: Fault = {
   },
 };
 
+/** With slow syncs, requests are under way whenever a connection breaks. */
+const SLOW_SYNC_MS = 60;
+const RESETS = 4;
+const RESET_MS = 100;
+const BETWEEN_RESETS_MS = 400;
+
+/** Too short for an election. Members must find out what has arrived, and send the rest again. */
+const flakyLinks: Fault = {
+  endsTerm: false,
+  minReplicas: 2,
+  summary: "slow disks, and the leader's connections to its followers reset in turn (embedded cluster only)",
+  async inject(input) {
+    const followers = followersOf(input);
+    const members = [input.pod, ...followers];
+    const speedUp = await inject(input, "fsync-delay", members, { delayMs: SLOW_SYNC_MS }).catch(otherwise());
+    try {
+      for (let n = 0; n < RESETS; n++) {
+        input.burst?.(BETWEEN_RESETS_MS + RESET_MS);
+        await sleep(input, BETWEEN_RESETS_MS);
+        const from = [nameOf(followers[n % followers.length] as Pod)];
+        const reconnect = await inject(input, "partition", [input.pod], { from, reset: true });
+        await sleep(input, RESET_MS).finally(reconnect);
+      }
+    } finally {
+      await speedUp();
+    }
+    return { how: `the connections between ${input.leader.name} and a follower reset ${RESETS} times` };
+  },
+};
+
 const laggingFollower: Fault = {
   endsTerm: true,
   minReplicas: 3,
@@ -89,6 +119,7 @@ const reboot: Fault = {
 
 export const sequenceFaults = {
   "pause-followers": pauseFollowers,
+  "flaky-links": flakyLinks,
   "lagging-follower": laggingFollower,
   "clock-partition": clockPartition,
   reboot,

@@ -1,10 +1,11 @@
 /** The steps of which the embedded cluster's faults with several parts are made. */
 import { setTimeout as delay } from "node:timers/promises";
 import { copiesOf } from "@coracle/backup";
-import { nameOf } from "@coracle/kube";
+import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError, isDrillError } from "../errors.ts";
-import { injectFault } from "./fault-objects.ts";
+import { deleteClaims } from "../workloads.ts";
+import { injectFault, strike } from "./fault-objects.ts";
 import { hasRestarted } from "./signals.ts";
 import type { FaultInput } from "./types.ts";
 
@@ -19,6 +20,13 @@ export const inject = ({ context, holdMs, timeoutMs }: FaultInput, kind: string,
   );
 
 export const sleep = ({ pause = delay }: FaultInput, forMs: number): Promise<void> => pause(forMs);
+
+/** Resolves with whether the condition has come true within that time. */
+export async function awaitBriefly(input: FaultInput, what: string, condition: () => boolean, limitMs: number) {
+  const endsAt = performance.now() + Math.min(limitMs, input.timeoutMs / 2);
+  await input.wait(() => (condition() || performance.now() > endsAt ? undefined : what));
+  return condition();
+}
 
 /** For `catch`: takes another way if the cluster refuses a step for these pods. */
 export const otherwise =
@@ -49,14 +57,40 @@ export function chooseFollower(input: FaultInput): Pod {
 
 /** Kills the pods at once, and resolves when they have started again, without the kubelet's back-off. */
 export async function rebootPods(input: FaultInput, killed: readonly Pod[]): Promise<void> {
-  const { context, plugin, pods, waitFor } = input;
+  const { context } = input;
   const spec = { kind: "kill", namespace: context.namespace, pods: killed.map(nameOf), reboot: true };
   const deleteFault = await injectFault(context, "reboot", spec, undefined);
   await deleteFault();
+  await awaitRestart(input, killed);
+}
+
+export function awaitRestart({ plugin, pods, waitFor }: FaultInput, killed: readonly Pod[]): Promise<void> {
   const isBack = (pod: Pod): boolean =>
     hasRestarted(
       { pod, container: plugin.container },
       pods().find((each) => nameOf(each) === nameOf(pod)),
     );
-  await waitFor("the pods to start again", () => killed.every(isBack));
+  return waitFor("the pods to start again", () => killed.every(isBack));
+}
+
+/** Records the pods' writes for `afterMs` and during `beforeStrike`. Then kills them, and drops what is not synced. */
+export async function cutPower(
+  input: FaultInput,
+  pods: readonly Pod[],
+  afterMs: number,
+  beforeStrike: () => Promise<void>,
+): Promise<void> {
+  const { context, log, timeoutMs, random = Math.random } = input;
+  const steps = { pause: (forMs: number) => sleep(input, forMs), markStart: () => input.markStart?.(), beforeStrike };
+  const spec = { kind: "power-loss", pods: pods.map(nameOf), afterMs, seed: Math.floor(random() * 2 ** 32) };
+  await strike({ ...context, ...steps, log, timeoutMs }, spec);
+}
+
+/** Resolves once a new pod has new claims. The caller must know that other members have the data. */
+export async function deleteDisk(input: FaultInput, pod: Pod): Promise<void> {
+  const { context, waitFor } = input;
+  const { renewed } = await deleteClaims({ ...context, waitFor }, pod);
+  await context.kube.delete(resources.pods, nameOf(pod), { namespace: context.namespace, gracePeriodSeconds: 1 });
+  await renewed();
+  await awaitRestart(input, [pod]);
 }

@@ -18,6 +18,7 @@ export interface StorageContext
 
 interface StorageFault {
   readonly prefersFollower?: true;
+  readonly damagesDisk?: true;
   summary(whose: string): string;
   /** Resolves with what was done, once the pods have started again. Rejects with `impossible` if nothing was. */
   inject(context: StorageContext, pod: Pod): Promise<string>;
@@ -49,12 +50,21 @@ const cutPower = (context: StorageContext, pods: readonly Pod[]): Promise<string
   });
 
 const STORAGE_FAULTS = {
-  "bit-flip": { summary: (whose) => `one bit of ${whose} stored data flipped`, inject: damaging("bit-flip") },
-  "lost-tail": { summary: (whose) => `the end of a file on ${whose} disk lost`, inject: damaging("lost-tail") },
+  "bit-flip": {
+    summary: (whose) => `one bit of ${whose} stored data flipped`,
+    damagesDisk: true,
+    inject: damaging("bit-flip"),
+  },
+  "lost-tail": {
+    summary: (whose) => `the end of a file on ${whose} disk lost`,
+    damagesDisk: true,
+    inject: damaging("lost-tail"),
+  },
   "old-volume": {
     summary: (whose) => `${whose} volume set back to a snapshot, and all members started together`,
     // A leader that has restarted often lets the others go first, and would never get to spread its old data.
     prefersFollower: true,
+    damagesDisk: true,
     inject: damaging("old-volume"),
   },
   "power-loss": {
@@ -107,7 +117,10 @@ export interface Aim {
 type Inject = (context: StorageContext, pod: Pod) => Promise<{ readonly target: string; readonly how: string }>;
 
 /** Makes something of each storage fault, under the fault's name. */
-export function mapStorageFaults<T>({ whose, isLeader }: Aim, make: (summary: string, inject: Inject) => T) {
+export function mapStorageFaults<T>(
+  { whose, isLeader }: Aim,
+  make: (summary: string, inject: Inject, damagesDisk: boolean) => T,
+) {
   const entries = Object.entries<StorageFault>(STORAGE_FAULTS).map(([name, fault]) => {
     const hitsFollower = isLeader && fault.prefersFollower;
     const inject: Inject = async (context, given) => {
@@ -115,15 +128,23 @@ export function mapStorageFaults<T>({ whose, isLeader }: Aim, make: (summary: st
       const pod = others[Math.floor(context.random() * others.length)] ?? given;
       return { target: nameOf(pod), how: await fault.inject(context, pod) };
     };
-    return [name, make(`${fault.summary(hitsFollower ? "a follower's" : whose)} (embedded cluster only)`, inject)];
+    return [
+      name,
+      make(
+        `${fault.summary(hitsFollower ? "a follower's" : whose)} (embedded cluster only)`,
+        inject,
+        fault.damagesDisk === true,
+      ),
+    ];
   });
   return Object.fromEntries(entries) as Readonly<Record<keyof typeof STORAGE_FAULTS, T>>;
 }
 
 export const storageFaults = mapStorageFaults(
   { whose: "the leader's", isLeader: true },
-  (summary, inject): Fault => ({
+  (summary, inject, damagesDisk): Fault => ({
     endsTerm: true,
+    damagesDisk,
     summary,
     inject: (input) => inject({ random: Math.random, pause: delay, ...input.context, ...input }, input.pod),
   }),

@@ -62,10 +62,15 @@ export interface Injection {
   readonly isCut?: true;
   /** Set if the fault does not end by itself. It then stays in force for the drill's hold time. */
   readonly lasts?: true;
+  /** Set if clients should give up on the leader and come back, so that their new requests wait when it wakes up. */
+  readonly outlastsClients?: true;
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
   /** What the fault adds to its report. Asked once the system has settled. */
-  readonly findings?: () => Pick<FaultReport, "requests" | "peakMemoryBytes" | "broken" | "notes" | "untried">;
+  readonly findings?: () => Pick<
+    FaultReport,
+    "requests" | "peakMemoryBytes" | "broken" | "notes" | "untried" | "includes"
+  >;
 }
 
 export interface Fault {
@@ -73,6 +78,8 @@ export interface Fault {
   readonly endsTerm: boolean;
   /** Set if it may take half a minute, such as until a Lease has run out. */
   readonly isSlow?: true;
+  /** Set if it damages a disk, or sets one back. */
+  readonly damagesDisk?: boolean;
   /** With fewer members that have the leader's data, the fault is skipped. */
   readonly minReplicas?: number;
   readonly summary: string;
@@ -107,6 +114,8 @@ export interface FaultReport {
   readonly notes?: readonly string[];
   /** A part of the fault that did not take place, as a phrase for the verdict. */
   readonly untried?: string;
+  /** The simpler faults that were parts of this one. */
+  readonly includes?: readonly FaultName[];
   /** Violations of guarantees that are specific to this fault, as sentences. */
   readonly broken?: readonly string[];
 }

@@ -46,6 +46,11 @@ export class DataWatch {
       if (repairs !== undefined) this.#lastRepairs.set(member, lastRepair?.finishedAt);
   }
 
+  /** Whether damage was found that no fault explains. */
+  get hasFindings(): boolean {
+    return this.#unexplained.size > 0;
+  }
+
   isSuspect(member: string): boolean {
     return this.#suspects.has(member);
   }

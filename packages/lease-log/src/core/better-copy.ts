@@ -22,6 +22,7 @@ export function yieldToBetterCopy(
   replica.isAhead = committed !== undefined && hasLost(step, leading, committed);
   if (!committed || !replica.isAhead) return false;
   const reason = `${replica.id} has applied entry ${committed.epoch}:${committed.index}, which this disk has lost`;
+  node.lastLoss = reason;
   if (!wasAhead) out.warnings.push(`${reason}; its data is left as it is`);
   const isStillInSync = !leading.isEpochCommitted && leading.recorded.members.includes(replica.id);
   const { openIndex } = leading;

@@ -53,6 +53,7 @@ export class Core {
       askedAt: -Infinity,
       askingSince: now,
       abstention: undefined,
+      lastLoss: undefined,
       recordLost: undefined,
       lease: leaseVersionOnDisk(restored.meta),
       isVerified: false,

@@ -163,6 +163,8 @@ export interface NodeState {
   isInstalling: boolean;
   /** Whether an empty replica is better served with a snapshot than with the whole log. */
   isSnapshotCheaper: boolean;
+  /** See `LogStatus.lastLoss`. */
+  lastLoss: string | undefined;
   isLeaving: boolean;
   /** Whether this disk is full. The primary is told, and does not hand over to such a replica. */
   isFull: boolean;

@@ -32,6 +32,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     blocked: blockedBy(node),
     abstention: isFollowing(node, now) ? undefined : node.abstention,
     lostData: isFollowing(node, now) ? undefined : lostDataOf(node),
+    lastLoss: node.lastLoss,
   };
 }
 
