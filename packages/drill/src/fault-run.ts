@@ -314,7 +314,8 @@ export class FaultRun {
       );
     return {
       context: { ...context, access: this.#members },
-      plugin,
+      // The default plan deletes only what it has copied.
+      plugin: this.#plan?.whyNoCopy === undefined ? plugin : { ...plugin, allowWipe: false },
       leader,
       pod,
       holdMs,

@@ -34,6 +34,7 @@ export async function preparePlan(
     hasLongBackoff: pods.some(hasLongBackoff),
     isCounter: isCounter(plugin),
     allowsWipe: plugin.allowWipe === true,
+    isCrashSafe: plugin.isCrashSafe,
     hasSnapshots: plugin.snapshots !== undefined,
     hasSwitchover: plugin.handOver !== undefined,
     checksData: dataChecks !== undefined,

@@ -31,6 +31,8 @@ export interface PlanFacts {
   readonly isLong: boolean;
   /** Why no copy of the volumes is kept, if one is needed and there is none. */
   readonly whyNoCopy?: string | undefined;
+  /** Whether the service may lose power without that copy. Its disks are then neither deleted nor damaged. */
+  readonly isCrashSafe?: boolean | undefined;
 }
 
 export interface Step {
@@ -76,7 +78,7 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const noClaim = dataOutlives === "pod" ? inMemory : "the pods have no PVC, so it might erase their data";
   const risky = (fault: FaultName, rest: Partial<Step> = {}): Step => ({
     fault,
-    refusal: noClaim ?? whyNoCopy,
+    refusal: noClaim ?? (facts.isCrashSafe ? undefined : whyNoCopy),
     ...rest,
   });
   // Writes behind a torn record are lost only at the next start, which must come before the log is compacted.
@@ -96,7 +98,8 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const damage = facts.allowsWipe && facts.checksData ? (["old-volume", "bit-flip", "lost-tail"] as const) : [];
   const rare: Step[] = [
     ...(["api-away", "clock-forward", "disk-slow"] as const).map((fault) => ({ fault })),
-    ...(["delete", "power-loss-one", "disk-full", ...damage] as const).map((fault) => risky(fault)),
+    ...(["delete", "power-loss-one", "disk-full"] as const).map((fault) => risky(fault)),
+    ...damage.map((fault) => ({ fault, refusal: noClaim ?? whyNoCopy })),
   ];
   return [
     // Every increment without an answer can hide one that was applied twice, and a failover leaves many.

@@ -171,6 +171,8 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * whose empty members rejoin unaided.
    */
   readonly allowWipe?: boolean | undefined;
+  /** Lets the default plan cut the power also where the volumes can't be copied first. It then deletes no disk. */
+  readonly isCrashSafe?: boolean | undefined;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */
   processId?(access: Access, member: Member): Promise<number | undefined>;
   /**

@@ -22,6 +22,9 @@ it("risks all members' data only if there is a copy, and wipes only with consent
   expect(risky({})).toEqual(["power-loss", "power-loss-failover", "reboot"]);
   expect(risky({ allowsWipe: true })).toEqual(["power-loss", "power-loss-failover", "reboot", "wipe"]);
   expect(risky({ allowsWipe: true, whyNoCopy: "too large" })).toEqual([]);
+  const crashSafe = risky({ allowsWipe: true, whyNoCopy: "too large", isCrashSafe: true });
+  expect(crashSafe).toContain("power-loss");
+  expect(crashSafe).not.toContain("wipe");
   expect(risky({ dataOutlives: "process" })).toEqual([]);
   expect(faultsOf({ replicas: 1, dataOutlives: "nothing" })).toEqual([]);
 });

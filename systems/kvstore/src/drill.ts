@@ -49,6 +49,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   },
   workloads,
   allowWipe: true,
+  isCrashSafe: true,
   handOver: async (access, leader, to) =>
     callOnce(await targetOf(access, leader, SLOW_COMMAND_MS), "FAILOVER", "TO", to),
   async admittedLosses(access) {

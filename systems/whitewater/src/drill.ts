@@ -62,6 +62,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
   allowWipe: true,
+  isCrashSafe: true,
   async handOver(access, leader, to) {
     const request = { method: "POST", path: "/v1/leader", body: JSON.stringify({ to }) };
     await requestJson(await targetOf(access, leader, SLOW_TIMEOUT_MS), request);

@@ -60,7 +60,7 @@ const START_TIMEOUT_MS = 30_000;
 const CHECK_TIMEOUT_MS = 600_000;
 const DEFAULT_TITLE = "the default faults";
 const WIPE_NOTICE =
-  "This drill may delete one member's disk at a time, while the others have its data. To avoid that, press Ctrl-C and name faults with --fault.";
+  "This drill copies all volumes first, and may then delete one member's disk at a time, while the others have its data. To avoid that, press Ctrl-C and name faults with --fault.";
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -96,8 +96,8 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     drillContext = {
       ...(await openDrillContext(deployment, call, ports)),
       recordUndo: await undoRecorder(call),
+      keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods),
       ...(system.folder !== undefined && {
-        keepVolumes: (pods) => copy.take(drillContext as OpenDrillContext, pods),
         hasWrittenSince: (pod, sinceMs) => copy.hasChangedSince(drillContext as OpenDrillContext, pod, sinceMs),
       }),
       findLosses: (pod) => findLosses(deployment, backupContext, { kind: "delete", pods: [pod] }),
@@ -195,17 +195,15 @@ type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
 function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = { ...drillSettings(options), workloads: workloadsOf(plugin, options) };
-  const isDefault = options.fault === undefined;
-  // With --context, data is deleted only on request.
-  const allowWipe = plugin.allowWipe === true && !(isDefault && options.context !== undefined);
+  const mayWipe = plugin.allowWipe && options.fault === undefined && options.context === undefined;
   return async (drillRun) => {
-    if (isDefault && allowWipe) process.stderr.write(`${WIPE_NOTICE}\n`);
+    if (mayWipe) process.stderr.write(`${WIPE_NOTICE}\n`);
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
     const drillOptions = {
       system: shortName(system),
       cluster,
-      plugin: { ...namedPlugin(system, plugin), allowWipe },
+      plugin: namedPlugin(system, plugin),
       context,
       ...settings,
       ...start,

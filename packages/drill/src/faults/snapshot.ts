@@ -54,7 +54,7 @@ class CatchUp {
   /** The member loses its disk. If its new log lacks the first entries, it has those from a snapshot. */
   async afterWipe(): Promise<void> {
     const input = this.#input;
-    if (!input.plugin.allowWipe) throw new DrillError("impossible", "it would delete a member's disk");
+    if (!input.plugin.allowWipe) throw new DrillError("impossible", "it would delete a disk that has not been copied");
     await requireCopies({ ...input.context, ...input }, this.#pod);
     await this.#addBallast();
     await input.settle?.();
