@@ -52,6 +52,8 @@ const HOLD_AFTER_FAILOVER_MS = 500;
 const PLAN_HOLD_IN_TIME_LIMITS = 1.5;
 /** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
 const BURST_MS = 300;
+/** The same before the plan's first fault, while every operation gets an answer and so nothing excuses a wrong one. */
+const FIRST_BURST_MS = 2000;
 const POLL_MS = 25;
 export const NO_FAILOVER = "a failover";
 /** Each question connects to all members, which may need the CPU time to start. */
@@ -134,8 +136,9 @@ export class FaultRun {
       const [done, elapsedMs] = [this.#reports.slice(doneBefore), this.#recorder.now() - startedAt];
       const reason = whySkipped(step, { done, elapsedMs, leftMs, earlier });
       if (reason === undefined) {
-        this.#load?.burst(BURST_MS);
-        await this.#sleep(BURST_MS);
+        const burstMs = done.length === 0 ? FIRST_BURST_MS : BURST_MS;
+        this.#load?.burst(burstMs);
+        await this.#sleep(burstMs);
         await this.#runFault(fault, this.#announce(fault, n, plan.length));
         await this.#load?.audit();
       } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });

@@ -17,6 +17,8 @@ import type { OperationCoverage, WorkloadReport } from "./workload-report.ts";
 const TICK_MS = 100;
 /** Between the faults, they send only at one of so many ticks. */
 const QUIET_TICKS = 4;
+/** Races within the service need many tries, and a fault should meet operations in flight. */
+const BURST_TICK_MS = 20;
 const JITTER_MS = 5;
 /** It bounds a history, and with it the memory, the sizes of values, and the time of a check. */
 const ROUND_MS = 30_000;
@@ -224,11 +226,13 @@ class Runner {
     const { signal } = round.end;
     const { now, isBursting, access } = this.#options;
     const awaitTick = async (failures: number): Promise<boolean> => {
-      const pauseMs = (isBursting?.() ? backoffMs : lightPauseMs)(failures, access, this.#random.next());
-      for (let tick = Math.floor((now() + pauseMs) / TICK_MS) + 1; !signal.aborted; tick++) {
-        const waitMs = Math.max(0, tick * TICK_MS - now()) + JITTER_MS * this.#random.next();
+      const isFast = isBursting?.() === true;
+      const pauseMs = (isFast ? backoffMs : lightPauseMs)(failures, access, this.#random.next());
+      const tickMs = isFast ? BURST_TICK_MS : TICK_MS;
+      for (let tick = Math.floor((now() + pauseMs) / tickMs) + 1; !signal.aborted; tick++) {
+        const waitMs = Math.max(0, tick * tickMs - now()) + JITTER_MS * this.#random.next();
         await delay(waitMs, undefined, { signal }).catch(() => {});
-        if (tick % QUIET_TICKS === 0 || this.#workload.isFrequent || isBursting?.()) break;
+        if (isFast || tick % QUIET_TICKS === 0 || this.#workload.isFrequent || isBursting?.()) break;
       }
       return !signal.aborted;
     };

@@ -40,7 +40,7 @@ const pauseFollowers: Fault = {
 
 /** With slow syncs, requests are under way whenever a connection breaks. */
 const SLOW_SYNC_MS = 60;
-const RESETS = 4;
+const RESETS = 6;
 const RESET_MS = 100;
 const BETWEEN_RESETS_MS = 400;
 
@@ -57,14 +57,14 @@ const flakyLinks: Fault = {
       for (let n = 0; n < RESETS; n++) {
         input.burst?.(BETWEEN_RESETS_MS + RESET_MS);
         await sleep(input, BETWEEN_RESETS_MS);
-        const from = [nameOf(followers[n % followers.length] as Pod)];
+        const from = followers.filter((_, at) => at % 2 === n % 2 || followers.length === 1).map(nameOf);
         const reconnect = await inject(input, "partition", [input.pod], { from, reset: true });
         await sleep(input, RESET_MS).finally(reconnect);
       }
     } finally {
       await speedUp();
     }
-    return { how: `the connections between ${input.leader.name} and a follower reset ${RESETS} times` };
+    return { how: `the connections between ${input.leader.name} and half of its followers reset ${RESETS} times` };
   },
 };
 
