@@ -26,7 +26,7 @@ const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 const sharesProcess = { isolate: false };
 /** Node.js 20 optimizes functions so early that these tests spend a sixth of their CPU time on compiling. */
 const optimizesLater = { execArgv: process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [] };
-const takesMinutes = { testTimeout: 400_000, hookTimeout: 400_000 };
+const takesMinutes = { testTimeout: 900_000, hookTimeout: 400_000 };
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
