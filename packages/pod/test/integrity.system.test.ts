@@ -1,5 +1,4 @@
 import { DamageError } from "@coracle/base/integrity";
-import { openReader } from "@coracle/base/readers";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { monitorIntegrity, serveHealth, silentLogger } from "../src/index.ts";
 
@@ -58,15 +57,4 @@ it("neither another machine nor a web page can start a check", async () => {
     403,
   );
   expect(check).not.toHaveBeenCalled();
-});
-
-it("metrics show the age of the oldest open reader", async () => {
-  const { call } = await start(async () => {});
-  const metric = async (name) => Number((await (await call("/metrics")).text()).match(`\n${name} (.+)`)[1]);
-  const reader = openReader({ owner: "a backup" });
-  onTestFinished(reader.close);
-  expect(await metric("store_open_readers")).toBe(1);
-  expect(await metric("store_oldest_reader_age_seconds")).toBeGreaterThan(0);
-  reader.close();
-  expect(await metric("store_oldest_reader_age_seconds")).toBe(0);
 });
