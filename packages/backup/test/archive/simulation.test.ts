@@ -97,8 +97,10 @@ class Simulation {
     const { ranges, bases } = await world.listing(store);
     expect(this.#agents[0].status()).toMatchObject({ state: "ok" });
     expect(this.#agents[0].status().restorableAtMs).toBeLessThanOrEqual(ranges.at(-1).toMs);
-    expect(world.now() - ranges.at(-1).toMs).toBeLessThan(8000);
-    expect(world.now() - ranges.at(-1).fromMs).toBeGreaterThanOrEqual(RETENTION_MS);
+    // A new base of an idle shard is a single moment, until that shard's log is extended to it.
+    const window = ranges.findLast(({ fromMs, toMs }) => fromMs < toMs);
+    expect(world.now() - window.toMs).toBeLessThan(8000);
+    expect(world.now() - window.fromMs).toBeGreaterThanOrEqual(RETENTION_MS);
     expect(bases.filter(({ shard }) => shard === 0).length).toBeLessThan(9);
     const present = [...world.store.shards.values()].map(({ log }) => valuesOf(log).join(""));
     await world.run(8000);
