@@ -6,6 +6,7 @@
  * not in every request. If `mutated` returned `right`, the code must be correct.
  */
 import type { Mutation } from "@coracle/testing/broken";
+import { UNSEEN_MUTANTS } from "./unseen.ts";
 
 /** The packages that have mutants, each with the system that is drilled for them. */
 export const SYSTEM_OF = {
@@ -257,4 +258,5 @@ export const MUTANTS: readonly Mutant[] = [
     ],
     likelyTests: ["store/backup-restore.system.test.ts"],
   },
+  ...UNSEEN_MUTANTS,
 ];
