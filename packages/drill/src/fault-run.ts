@@ -26,6 +26,7 @@ import type { TermTracker } from "./terms.ts";
 import { timeLimitMs } from "./time-limit.ts";
 import { writesContinue } from "./verdict.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
+import { OPENING_MS } from "./workload-run.ts";
 
 export type FaultRunOptions = Pick<
   RunDrillOptions,
@@ -52,8 +53,6 @@ const HOLD_AFTER_FAILOVER_MS = 500;
 const PLAN_HOLD_IN_TIME_LIMITS = 1.5;
 /** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
 const BURST_MS = 300;
-/** The same before the plan's first fault, while every operation gets an answer and so nothing excuses a wrong one. */
-const FIRST_BURST_MS = 2000;
 const POLL_MS = 25;
 export const NO_FAILOVER = "a failover";
 /** Each question connects to all members, which may need the CPU time to start. */
@@ -105,7 +104,8 @@ export class FaultRun {
     const { faults: names, rounds = 1, report } = this.#options;
     this.#load = load;
     const loadStartedAt = Date.now();
-    await this.#sleep(QUIET_MS);
+    const hasWorkloads = Object.keys(this.#options.plugin.workloads ?? {}).length > 0;
+    await this.#sleep(this.#plan && hasWorkloads ? OPENING_MS : QUIET_MS);
     // Downtime counts from the last write before a fault, and slow clients have made none yet.
     if (load) await this.#wait(() => this.#pendingWriteSince(0));
     if (this.#plan) {
@@ -136,9 +136,8 @@ export class FaultRun {
       const [done, elapsedMs] = [this.#reports.slice(doneBefore), this.#recorder.now() - startedAt];
       const reason = whySkipped(step, { done, elapsedMs, leftMs, earlier });
       if (reason === undefined) {
-        const burstMs = done.length === 0 ? FIRST_BURST_MS : BURST_MS;
-        this.#load?.burst(burstMs);
-        await this.#sleep(burstMs);
+        this.#load?.burst(BURST_MS);
+        await this.#sleep(BURST_MS);
         await this.#runFault(fault, this.#announce(fault, n, plan.length));
         await this.#load?.audit();
       } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });

@@ -46,7 +46,7 @@ export interface Step {
 }
 
 /** The last fault should end by then, which leaves time to read back and check within two minutes. */
-const BUDGET_MS = 110_000;
+const BUDGET_MS = 107_000;
 /** More than Patroni's TTL and Sentinel's down-after-milliseconds, which are both 30 s by default. */
 const FIRST_FAILOVER_TIMEOUT_MS = 45_000;
 const MIN_FAILOVER_TIMEOUT_MS = 8000;

@@ -19,6 +19,8 @@ const TICK_MS = 100;
 const QUIET_TICKS = 4;
 /** Races within the service need many tries, and a fault should meet operations in flight. */
 const BURST_TICK_MS = 20;
+/** They begin with a burst of their own. Before the first fault, every operation is answered, and nothing excuses an error. */
+export const OPENING_MS = 4000;
 const JITTER_MS = 5;
 /** It bounds a history, and with it the memory, the sizes of values, and the time of a check. */
 const ROUND_MS = 30_000;
@@ -79,8 +81,10 @@ export function accessAt(context: DrillContext, members: Members, port: number |
 
 export function startWorkloads(options: WorkloadRunOptions): WorkloadRun {
   const random = new Random(options.seed);
+  const openingEndsAt = options.now() + OPENING_MS;
+  const isBursting = (): boolean => options.now() < openingEndsAt || options.isBursting?.() === true;
   const runners = Object.entries(options.workloads).map(
-    ([name, workload]) => new Runner(name, workload, options, random.fork()),
+    ([name, workload]) => new Runner(name, workload, { ...options, isBursting }, random.fork()),
   );
   const running = Promise.all(runners.map((runner) => runner.run()));
   return {

@@ -139,6 +139,7 @@ const counting = {
     planCommands(
       {
         favourites: [],
+        kinds: 5,
         create: () => ({ count: 0 }),
         plan: (_, state) => ["add", ++state.count],
         inspect: ({ count }) => ["get", count],

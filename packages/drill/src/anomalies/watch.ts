@@ -49,7 +49,8 @@ export function checkWatches(history: readonly Operation[]): Finding[] {
       return [];
     }),
   );
-  return [...invented, ...watches.flatMap((watch) => checkWatch(watch, [...known.values()]))];
+  const events = [...known.values()];
+  return [...invented, ...watches.flatMap((watch) => checkWatch(watch, events))];
 }
 
 function checkWatch(watch: Operation, known: readonly (readonly [WatchEvent, Operation])[]): Finding[] {

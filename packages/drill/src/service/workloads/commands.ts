@@ -9,7 +9,8 @@ export type Prediction<Request> = readonly [request: Request, reply: unknown];
 
 /** How a single server treats a few keys. `State` must survive `structuredClone`. */
 export interface DataModel<State, Request> {
-  /** `kind` counts a client's sets of keys. */
+  /** How many sets of keys each client has. `kind` counts them. */
+  readonly kinds: number;
   create(kind: number): State;
   /** Makes up a command, and applies it to `state`. Returns undefined if there is none for this state. */
   plan(op: string, state: State, round: Round): Prediction<Request> | undefined;
@@ -31,8 +32,7 @@ interface KeySet<State> {
   uncertain?: State;
 }
 
-const CLIENTS = 3;
-const SETS_PER_CLIENT = 5;
+const CLIENTS = 5;
 /** How often a set is read after a command, and how often any other set is. */
 const INSPECT_SHARE = 0.5;
 const REVISIT_SHARE = 0.1;
@@ -66,7 +66,7 @@ export function planCommands<State, Request>(
     return undefined;
   }
   function* client(): Script<In, Out> {
-    const own = Array.from({ length: SETS_PER_CLIENT }, (_, kind) => create(kind));
+    const own = Array.from({ length: model.kinds }, (_, kind) => create(kind));
     if (model.probe) yield* untilAnswered<In, Out>({ op: "probe", set: -1, request: model.probe, expected: [null] });
     for (;;) {
       // Taking turns covers all commands soon, and the skips vary their order.

@@ -144,6 +144,8 @@ export const ETCD_COMMANDS = Object.keys(DRAWS);
 
 export const etcdModel: DataModel<State, EtcdRequest> = {
   favourites: ["Put", "Txn", "Put", "LeaseGrant", "Put", "Txn", "Put"],
+  // Few, so that many requests meet the same lease.
+  kinds: 2,
   create: () => ({ pairs: [], lease: NO_LEASE }),
   plan(op, state, round) {
     const request = DRAWS[op]?.(state, round);

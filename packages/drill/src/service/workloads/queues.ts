@@ -10,8 +10,8 @@ const BLOCKS_MS = [5, 10, 20, 50, 1000, 1000];
 const GROUP = "drill";
 /** Some items stay pending, which a failover must not forget. */
 const ACK_SHARE = 0.8;
-/** Each client's share of pushes. A little less is pushed than taken, so that the queue is often empty. */
-const PUSH_SHARES = { list: [1, 0.3, 0], stream: [1, 0.1, 0] };
+/** Each client's share of pushes. Pushes should often meet each other, and a list should often be empty. */
+const PUSH_SHARES = { list: [1, 0.3, 0], stream: [1, 0.8, 0.1, 0, 0] };
 
 export function planQueue({ random, value }: Round, type: "list" | "stream"): RoundPlan<In, Out> {
   let current = 0;

@@ -1,9 +1,11 @@
 /** Sends the requests of `redis-model.ts`, and gives their replies the model's form. */
 import type { CommandInput, CommandOutput } from "../../anomalies/commands.ts";
+import { DrillError, isDrillError } from "../../errors.ts";
+import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
 import { listOf, type RedisCall, type RedisCommands } from "./client.ts";
 import { requireNoEviction } from "./locks.ts";
-import { KEYS, REDIS_COMMANDS, type RedisRequest, TTL_UNIT_MS, type Type } from "./redis-model.ts";
+import { KEYS, REDIS_COMMANDS, type RedisRequest, TTL_UNIT_MS, type Type, type Words } from "./redis-model.ts";
 import { multi } from "./transactions.ts";
 
 const pairsIn = (reply: RedisReply) =>
@@ -28,14 +30,49 @@ async function inspect(call: RedisCall, prefix: string, type: Type) {
   return { values: { a: valueIn(a), b: valueIn(b) }, ttls: { a: ttlOfA, b: ttlOfB } };
 }
 
+type Commands = readonly (readonly string[])[];
+
+/** Each command is in ARGV, after the number of its words. */
+const SCRIPT = `local replies, at = {}, 1
+while at <= #ARGV do
+  local last = at + tonumber(ARGV[at])
+  replies[#replies + 1] = redis.call(unpack(ARGV, at + 1, last))
+  at = last + 1
+end
+return replies`;
+
+const SEND_SEVERAL = {
+  MULTI: multi,
+  async DISCARD(call: RedisCall, commands: Commands) {
+    for (const words of [["MULTI"], ...commands]) await call(...words);
+    return call("DISCARD");
+  },
+  EVAL(call: RedisCall, commands: Commands, keys: readonly string[]) {
+    const args = commands.flatMap((words) => [String(words.length), ...words]);
+    return call("EVAL", SCRIPT, String(keys.length), ...keys, ...args);
+  },
+};
+
+async function changeWatched(call: RedisCall, key: string, command: readonly string[]) {
+  await call("WATCH", key);
+  const reply = await call(...command);
+  // The command has taken effect, whatever a later error promises.
+  const outcome = await multi(call, [["DEL", `${key}:other`]]).catch((cause: unknown) => {
+    throw isDrillError(cause, "impossible") ? cause : new DrillError("not-settled", `EXEC failed: ${reasonOf(cause)}`);
+  });
+  return [reply, outcome];
+}
+
+async function send(call: RedisCall, prefix: string, request: RedisRequest): Promise<unknown> {
+  const named = (words: Words) => words.map((word) => (word === "a" || word === "b" ? prefix + word : String(word)));
+  if (request === "probe") return requireNoEviction(call).then(() => null);
+  if ("inspect" in request) return inspect(call, prefix, request.inspect);
+  if ("watch" in request) return changeWatched(call, prefix + request.watch, named(request.command));
+  if ("through" in request) return SEND_SEVERAL[request.through](call, request.commands.map(named), named(KEYS));
+  return call(...named(request));
+}
+
 export const redisCommands: RedisCommands<CommandInput<RedisRequest>, CommandOutput> = {
   operations: Object.fromEntries(REDIS_COMMANDS.map((name) => [name, name])),
-  async perform(call, key, { set, request }) {
-    const prefix = `${key}:${set}:`;
-    if (request === "probe") return requireNoEviction(call).then(() => ({ reply: null }));
-    if ("inspect" in request) return { reply: await inspect(call, prefix, request.inspect) };
-    return {
-      reply: await call(...request.map((word) => (word === "a" || word === "b" ? prefix + word : String(word)))),
-    };
-  },
+  perform: async (call, key, { set, request }) => ({ reply: await send(call, `${key}:${set}:`, request) }),
 };

@@ -1,5 +1,7 @@
 /** What Redis' commands do to two keys of one type, `a` and `b`. Pure. */
+import { isDeepStrictEqual } from "node:util";
 import type { Random } from "@coracle/sim";
+import type { Round } from "../../client-workload.ts";
 import type { DataModel, Prediction } from "./commands.ts";
 
 export const KEYS = ["a", "b"] as const;
@@ -22,8 +24,16 @@ interface State<Value = unknown> {
   readonly ttls: Record<Key, number>;
 }
 
-/** A command, or a read of both keys. */
-export type RedisRequest = readonly (string | number)[] | { readonly inspect: Type } | "probe";
+export type Words = readonly (string | number)[];
+
+/** A command, several of them, or a read of both keys. */
+export type RedisRequest =
+  | Words
+  | { readonly through: "MULTI" | "DISCARD" | "EVAL"; readonly commands: readonly Words[] }
+  /** The command changes the watched key, so the transaction that follows must abort. */
+  | { readonly watch: Key; readonly command: Words }
+  | { readonly inspect: Type }
+  | "probe";
 
 /** A state, and random arguments for one command. */
 interface Draw<Value> extends State<Value> {
@@ -36,11 +46,13 @@ interface Draw<Value> extends State<Value> {
   readonly random: Random;
 }
 
-type Rows<Value> = Record<string, (draw: Draw<Value>) => Prediction<RedisRequest> | undefined>;
+type Rows<Value> = Record<string, (draw: Draw<Value>) => Prediction<Words> | undefined>;
 
 const FIELDS = ["f", "g", "h", "i"];
 /** Keeps a string a number that JavaScript can count with. */
 const MAX_DIGITS = 12;
+const COMMANDS_AT_ONCE = 4;
+const OWN_TYPE_SHARE = 0.7;
 
 const exists = (value: unknown): boolean => Object.keys(value as object).length > 0;
 const secondsOf = (ttl: number): number => (ttl * TTL_UNIT_MS) / 1000;
@@ -72,6 +84,10 @@ const strings: Rows<string> = {
     values[key] += number;
     return [["APPEND", key, number], values[key].length];
   },
+  GETDEL(draw) {
+    store(draw, draw.key, "");
+    return [["GETDEL", draw.key], draw.value || null];
+  },
   MSET(draw) {
     for (const key of KEYS) store(draw, key, String(draw.number));
     return [["MSET", "a", draw.number, "b", draw.number], "OK"];
@@ -86,6 +102,11 @@ const strings: Rows<string> = {
 const lists: Rows<string[]> = {
   LPUSH: ({ key, value, field, number }) => [["LPUSH", key, field, number], value.unshift(String(number), field)],
   RPOP: ({ key, value }) => [["RPOP", key], value.pop() ?? null],
+  LREM({ values, key, value, field }) {
+    const at = value.lastIndexOf(field);
+    values[key] = value.filter((_, n) => n !== at);
+    return [["LREM", key, -1, field], Number(at >= 0)];
+  },
   RPOPLPUSH({ values, key, other, value }) {
     const moved = value.splice(-1);
     values[other].unshift(...moved);
@@ -139,6 +160,7 @@ const sortedSets: Rows<Numbers> = {
     return [["ZADD", key, ...options, number, field], isSkipped ? 0 : add(value, field, number)];
   },
   ZINCRBY: (draw) => [["ZINCRBY", draw.key, draw.number, draw.field], String(increment(draw))],
+  ZREM: ({ key, value, field }) => [["ZREM", key, field], remove(value, field)],
   ZPOPMIN({ key, value }) {
     const [lowest] = Object.entries(value).sort(([a, x], [b, y]) => x - y || a.localeCompare(b));
     if (lowest) remove(value, lowest[0]);
@@ -177,23 +199,55 @@ const anyType: Rows<unknown> = {
 const ROWS = { string: strings, list: lists, hash: hashes, set: sets, zset: sortedSets };
 const TYPES = Object.keys(ROWS) as Type[];
 
-export const REDIS_COMMANDS = [...Object.values(ROWS), anyType].flatMap((rows) => Object.keys(rows));
+function planCommand(op: string, state: State, { random, value }: Round): Prediction<Words> | undefined {
+  const row = (ROWS[state.type] as Rows<unknown>)[op] ?? anyType[op];
+  const [key, other] = random.chance(0.5) ? KEYS : (["b", "a"] as const);
+  const drawn = { key, other, field: random.pick(FIELDS), number: value(), ttl: 2 + random.int(3), random };
+  const prediction = row?.({ ...state, ...drawn, value: state.values[key] });
+  for (const each of KEYS) if (!exists(state.values[each])) state.ttls[each] = 0;
+  return prediction;
+}
+
+/** Plans any command that the service has not refused, mostly one of the set's own type. */
+function planAny(state: State, round: Round): Prediction<Words> | undefined {
+  const rows = round.random.chance(OWN_TYPE_SHARE) ? ROWS[state.type] : anyType;
+  const op = round.random.pick(Object.keys(rows));
+  return round.operations.includes(op) ? planCommand(op, state, round) : undefined;
+}
+
+function planSeveral(through: "MULTI" | "DISCARD" | "EVAL", state: State, round: Round) {
+  const planned = Array.from({ length: COMMANDS_AT_ONCE }, () => planAny(state, round)).filter((each) => !!each);
+  const request = { through, commands: planned.map(([words]) => words) };
+  return [request, through === "DISCARD" ? "OK" : planned.map(([, reply]) => reply)] as const;
+}
+
+/** In a transaction or a script, a command must see what those before it have done. */
+const COMBINATIONS: Record<string, (state: State, round: Round) => Prediction<RedisRequest> | undefined> = {
+  MULTI: (state, round) => planSeveral("MULTI", state, round),
+  EVAL: (state, round) => planSeveral("EVAL", state, round),
+  DISCARD: (state, round) => planSeveral("DISCARD", structuredClone(state), round),
+  WATCH(state, round) {
+    const { values, ttls } = structuredClone(state);
+    const [command, reply] = planAny(state, round) ?? [];
+    const isChanged = (key: Key) => !isDeepStrictEqual([values[key], ttls[key]], [state.values[key], state.ttls[key]]);
+    const watch = KEYS.find(isChanged);
+    return command && watch && [{ watch, command }, [reply, null]];
+  },
+};
+
+export const REDIS_COMMANDS = [...Object.values(ROWS), anyType, COMBINATIONS].flatMap((rows) => Object.keys(rows));
+
+const times = (count: number, ...ops: string[]): string[] => Array.from({ length: count }, () => ops).flat();
 
 export const redisModel: DataModel<State, RedisRequest> = {
   // Most keys should have a value, and a time to live that a command could lose.
-  favourites: ["SET", "LPUSH", "HSET", "SADD", "ZADD", ...Array<string>(8).fill("EXPIRE")],
+  favourites: ["SET", "LPUSH", "HSET", "SADD", "ZADD", ...times(4, "EXPIRE", "MULTI", "WATCH", "EXPIRE", "EVAL")],
   probe: "probe",
+  kinds: TYPES.length,
   create(kind) {
-    const type = TYPES[kind % TYPES.length] as Type;
+    const type = TYPES[kind] as Type;
     return { type, values: { a: structuredClone(EMPTY[type]), b: structuredClone(EMPTY[type]) }, ttls: { a: 0, b: 0 } };
   },
-  plan(op, state, { random, value }) {
-    const row = (ROWS[state.type] as Rows<unknown>)[op] ?? anyType[op];
-    const [key, other] = random.chance(0.5) ? KEYS : (["b", "a"] as const);
-    const drawn = { key, other, field: random.pick(FIELDS), number: value(), ttl: 2 + random.int(3), random };
-    const prediction = row?.({ ...state, ...drawn, value: state.values[key] });
-    for (const each of KEYS) if (!exists(state.values[each])) state.ttls[each] = 0;
-    return prediction;
-  },
+  plan: (op, state, round) => (op in COMBINATIONS ? COMBINATIONS[op]?.(state, round) : planCommand(op, state, round)),
   inspect: ({ type, values, ttls }) => [{ inspect: type }, { values, ttls }],
 };

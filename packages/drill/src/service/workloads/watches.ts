@@ -9,8 +9,11 @@ import { type EtcdCommands, numberIn } from "./client.ts";
 import { KV, put, revisionOf, txn } from "./etcd-requests.ts";
 
 const NAMES = ["x", "y", "z"];
+/** Large transactions make a round's history longer than the 1,000 events that a server may send at once. */
+const MANY_NAMES = Array.from({ length: 60 }, (_, n) => `k${n}`);
+const LARGE_SHARE = 0.15;
 /** One watcher resumes often. The others stay, and so are there when a member loses the leader or catches up. */
-const EVENT_COUNTS = [4, 60, 200];
+const EVENT_COUNTS = [4, 500, 2000];
 const WATCH_MS = 20_000;
 /** An event is overdue once so many reads have shown its change. A member that is frozen or slow answers none. */
 const OVERDUE_READS = 10;
@@ -38,7 +41,8 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
   }
   function* writer(): Script<In, Out> {
     for (;;) {
-      const names = NAMES.slice(random.int(NAMES.length)).slice(0, 1 + random.int(2));
+      const few = NAMES.slice(random.int(NAMES.length)).slice(0, 1 + random.int(2));
+      const names = random.chance(LARGE_SHARE) ? MANY_NAMES : few;
       yield random.chance(DELETE_SHARE) ? { op: "delete", changes: [[random.pick(NAMES), null]] } : putOf(names);
     }
   }
