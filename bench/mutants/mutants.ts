@@ -6,6 +6,7 @@
  * not in every request. If `mutated` returned `right`, the code must be correct.
  */
 import type { Mutation } from "@coracle/testing/broken";
+import { EARLIER_MUTANTS } from "./earlier.ts";
 import { UNSEEN_MUTANTS } from "./unseen.ts";
 
 /** The packages that have mutants, each with the system that is drilled for them. */
@@ -258,5 +259,6 @@ export const MUTANTS: readonly Mutant[] = [
     ],
     likelyTests: ["store/backup-restore.system.test.ts"],
   },
+  ...EARLIER_MUTANTS,
   ...UNSEEN_MUTANTS,
 ];
