@@ -38,7 +38,7 @@ export interface DrillContext extends UndoRecorder {
   /** Whether the cluster IPs of Services can be reached from here. */
   readonly reachesServices?: boolean;
   /**
-   * Copies the pods' volumes before the default plan. If it rejects with `impossible`, the plan leaves out the faults
+   * Copies the pods' volumes before the default plan, and before faults that may delete a disk. If it rejects with `impossible`, the plan leaves out the faults
    * under which a faulty system could destroy all copies of its data.
    */
   keepVolumes?(pods: readonly Pod[]): Promise<void>;

@@ -10,7 +10,7 @@ import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
 import { faultReportOf } from "./fault-report.ts";
 import { isEmbeddedCluster } from "./faults/fault-objects.ts";
-import { type FaultName, faults } from "./faults/faults.ts";
+import { type FaultName, faults, mayWipe } from "./faults/faults.ts";
 import { hasRestarted } from "./faults/signals.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
 import type { Load } from "./load.ts";
@@ -72,6 +72,8 @@ export class FaultRun {
   readonly #skipped: SkippedFault[] = [];
   /** Undefined if the user has named the faults. */
   #plan: PlanFacts | undefined;
+  /** Whether the volumes were copied. Otherwise only the fault `wipe` deletes a disk. */
+  #hasCopy = false;
   #load: Load | undefined;
   /** Number of pods when the system was last settled. */
   #podCount = 0;
@@ -168,8 +170,10 @@ export class FaultRun {
     });
     await this.data.begin();
     await this.#admissions.takeNew();
-    if (this.#options.rounds === undefined) return;
-    this.#plan = await preparePlan(this.#options, this.#members.pods());
+    const { rounds, plugin, faults: names } = this.#options;
+    if (rounds === undefined && !(plugin.allowWipe && mayWipe(names))) return;
+    const facts = await preparePlan(this.#options, this.#members.pods());
+    [this.#plan, this.#hasCopy] = [rounds === undefined ? undefined : facts, facts.whyNoCopy === undefined];
     // The members were frozen while their volumes were copied.
     await this.#waitUntilSettled();
   }
@@ -316,8 +320,7 @@ export class FaultRun {
       );
     return {
       context: { ...context, access: this.#members },
-      // The default plan deletes only what it has copied.
-      plugin: this.#plan?.whyNoCopy === undefined ? plugin : { ...plugin, allowWipe: false },
+      plugin: this.#hasCopy ? plugin : { ...plugin, allowWipe: false },
       leader,
       pod,
       holdMs,

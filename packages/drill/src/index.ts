@@ -50,7 +50,7 @@ export {
 export { type RunDrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
 export { injectFault } from "./faults/fault-objects.ts";
-export { type FaultName, faultNames } from "./faults/faults.ts";
+export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";
 export { injectedNames, injectedSpec } from "./faults/injected.ts";
 export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";

@@ -136,7 +136,7 @@ export interface SnapshotsPlugin {
   readonly needsEmptyDisk?: boolean;
   /** Undefined if the member does not tell. */
   logOf(access: Access, member: Member): Promise<LogRange | undefined>;
-  /** Makes the log grow by a few MiB, without leaving data behind. Resolves with the number of bytes. */
+  /** Makes the log grow without leaving data behind: by a few MiB, or with `needsEmptyDisk` by enough. Resolves with the number of bytes. */
   addBallast(access: Access, leader: Member): Promise<number>;
 }
 

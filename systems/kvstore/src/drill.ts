@@ -23,8 +23,9 @@ import type { ReshardProgress } from "./shards/types.ts";
 
 const PORT = 5555;
 const HEAVY_MS = 120_000;
-/** An empty member gets a snapshot if the log is larger than the data. */
 const BALLAST_BYTES = 4 << 20;
+/** An empty member gets a snapshot if the log is larger than the data, or has been cut, which it is after 256 MiB. */
+const ballastFor = (dataBytes: number): number => Math.min(1.25 * dataBytes, 320 << 20);
 const SLOW_COMMAND_MS = 10_000;
 
 export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = {
@@ -43,8 +44,11 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
     // The key does not exist, so only the log gets the value.
     async addBallast(access, leader) {
       const words = ["SET", `drill:ballast${SLOT_0_TAG}`, "b".repeat(BALLAST_BYTES), "XX"];
-      await callOnce(await targetOf(access, leader, SLOW_COMMAND_MS), ...words);
-      return BALLAST_BYTES;
+      const target = await targetOf(access, leader, SLOW_COMMAND_MS);
+      const [, dataBytes = 0] = /^used_memory:(\d+)/m.exec(formatReply(await callOnce(target, "INFO", "memory"))) ?? [];
+      let addedBytes = 0;
+      for (; addedBytes <= ballastFor(Number(dataBytes)); addedBytes += BALLAST_BYTES) await callOnce(target, ...words);
+      return addedBytes;
     },
   },
   workloads,

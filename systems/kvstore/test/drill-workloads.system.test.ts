@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it } from "vitest";
+import { callOnce } from "../src/client/client.ts";
 import { drill } from "../src/drill.ts";
 import { Group } from "./support/group.ts";
 
@@ -59,7 +60,10 @@ it("after the drill's ballast, an empty member gets a snapshot, and can be made 
   const memberNamed = (id: string) => access.members().find(({ name }) => name === id);
   const { id, stop } = group.members.find((member) => member !== primary);
   await expect.poll(() => drill.unsettled(access, 2)).toBeUndefined();
-  await drill.snapshots.addBallast(access, memberNamed(primary.id));
+  // These take far more room in the data than in the log.
+  const target = memberNamed(primary.id);
+  for (let n = 0; n < 12; n++) await callOnce({ ...target, timeoutMs: 30_000 }, "SETRANGE", `large${n}`, "900000", "x");
+  expect(await drill.snapshots.addBallast(access, target)).toBeGreaterThan(10_000_000);
   expect(await drill.snapshots.logOf(access, memberNamed(id))).toMatchObject({ firstIndex: 1 });
 
   await stop();

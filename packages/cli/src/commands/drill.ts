@@ -12,6 +12,7 @@ import {
   faultNames,
   isDrillError,
   isScenarioPlugin,
+  mayWipe,
   pageOf,
   runDrill,
   runScenarios,
@@ -46,7 +47,7 @@ import { namedPlugin } from "../named-system.ts";
 import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { needsCluster, withObjects } from "../sources/source.ts";
-import { catchInterrupts } from "../supervision/interrupt.ts";
+import { catchInterrupts, INTERRUPTED_MESSAGE } from "../supervision/interrupt.ts";
 import { ModuleCalls } from "../supervision/module-calls.ts";
 import { allowBlocking } from "../supervision/supervised.ts";
 import { undoAbandoned, undoRecorder } from "../supervision/undo-log.ts";
@@ -60,7 +61,7 @@ const START_TIMEOUT_MS = 30_000;
 const CHECK_TIMEOUT_MS = 600_000;
 const DEFAULT_TITLE = "the default faults";
 const WIPE_NOTICE =
-  "This drill copies all volumes first, and may then delete one member's disk at a time, while the others have its data. To avoid that, press Ctrl-C and name faults with --fault.";
+  "This drill copies all volumes first, and may then delete one member's disk at a time, while the others have its data. To avoid that, press Ctrl-C, and give --fault without wipe, snapshot and power-loss-failover.";
 
 /**
  * Injects faults under load, or runs the system's own scenarios. Writes a report, and sets the exit code to 1 if a
@@ -133,7 +134,8 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   } catch (error) {
     record.end(undefined, (error as Error).message);
     await calls.check(!abort.signal.aborted);
-    if (isDrillError(error, "unreachable")) throw new CliError(error.message, { exitCode: NO_VERDICT });
+    if (isDrillError(error, "unreachable"))
+      throw new CliError(`No verdict. ${error.message}`, { exitCode: NO_VERDICT });
     // This timeout came before the first fault. Later ones end up in the report instead.
     if (isDrillError(error, "not-settled") && !isScenarioPlugin(plugin)) {
       const advice = system.folder === undefined ? "" : `\n${startupAdvice(system)}`;
@@ -195,9 +197,9 @@ type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
 function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
   const settings = { ...drillSettings(options), workloads: workloadsOf(plugin, options) };
-  const mayWipe = plugin.allowWipe && options.fault === undefined && options.context === undefined;
+  const isWiping = options.fault === undefined || mayWipe(settings.faults);
   return async (drillRun) => {
-    if (mayWipe) process.stderr.write(`${WIPE_NOTICE}\n`);
+    if (isWiping && plugin.allowWipe && options.context === undefined) process.stderr.write(`${WIPE_NOTICE}\n`);
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
     const drillOptions = {
@@ -279,7 +281,7 @@ async function runInterruptibly<T>(
     );
   } catch (error) {
     if (!signal.aborted) throw error;
-    throw new CliError("Interrupted; the fault under way was undone.", { exitCode: INTERRUPTED });
+    throw new CliError(INTERRUPTED_MESSAGE, { exitCode: INTERRUPTED });
   }
 }
 

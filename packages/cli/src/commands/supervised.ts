@@ -1,7 +1,7 @@
 /** Decides which commands run under a supervisor, and turns the way they ended into a message and an exit code. */
 import { constants } from "node:os";
 import { INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
-import { catchInterrupts } from "../supervision/interrupt.ts";
+import { catchInterrupts, INTERRUPTED_MESSAGE } from "../supervision/interrupt.ts";
 import { isSupervised } from "../supervision/supervised.ts";
 import { type Ending, supervise } from "../supervision/supervisor.ts";
 import { undoAbandoned } from "../supervision/undo-log.ts";
@@ -16,7 +16,7 @@ export async function supervisedDrill(call: CommandContext, args: readonly strin
   if (failure) process.stderr.write(`${failure}\n`);
   await undoAbandoned(call);
   if (failure) process.stderr.write("There is no verdict. Any fault under way was undone.\n");
-  else if (exitCode === INTERRUPTED) process.stderr.write("Interrupted; the fault under way was undone.\n");
+  else if (exitCode === INTERRUPTED) process.stderr.write(`${INTERRUPTED_MESSAGE}\n`);
   process.exitCode = failure ? NO_VERDICT : exitCode;
 }
 

@@ -26,3 +26,6 @@ export function catchInterrupts(): { readonly signal: AbortSignal } & Disposable
 }
 
 export const areInterruptsCaught = (): boolean => catching > 0;
+
+export const INTERRUPTED_MESSAGE =
+  "Interrupted; the fault under way was undone. Members that it has killed or emptied may need a minute to recover: see `coracle status`.";

@@ -136,6 +136,7 @@ const electionCrash: Fault = {
 const powerLossFailover: Fault = {
   endsTerm: true,
   isSlow: true,
+  mayWipe: true,
   minReplicas: 3,
   summary: "all followers lose power, and must go on without the leader's disk (embedded cluster only)",
   async inject(input) {

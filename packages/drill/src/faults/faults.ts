@@ -30,4 +30,7 @@ export const faults = {
 
 export type FaultName = keyof typeof faults;
 
+/** Whether one of these may delete a disk, although its name does not say so. */
+export const mayWipe = (names: readonly FaultName[]): boolean => names.some((name) => faults[name].mayWipe);
+
 export const faultNames = Object.keys(faults) as readonly FaultName[];

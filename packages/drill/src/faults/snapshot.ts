@@ -122,6 +122,7 @@ async function crashAfter(input: FaultInput, work: () => Promise<void>): Promise
 export const snapshot: Fault = {
   endsTerm: true,
   isSlow: true,
+  mayWipe: true,
   minReplicas: 3,
   summary: "a follower catches up from a snapshot and leads, and then all members lose power (embedded cluster only)",
   async inject(input) {

@@ -80,6 +80,8 @@ export interface Fault {
   readonly isSlow?: true;
   /** Set if it damages a disk, or sets one back. */
   readonly damagesDisk?: boolean;
+  /** Set if `allowWipe` lets it delete a disk. The volumes are then copied first. */
+  readonly mayWipe?: true;
   /** With fewer members that have the leader's data, the fault is skipped. */
   readonly minReplicas?: number;
   readonly summary: string;

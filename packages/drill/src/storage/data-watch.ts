@@ -23,6 +23,8 @@ export interface DataWatchOptions extends Pick<WaitLimits, "timeoutMs" | "signal
 
 const POLL_MS = 500;
 
+const PROGRESS_MS = 3000;
+
 export class DataWatch {
   readonly #options: DataWatchOptions;
   readonly #startedAt = new Date().toISOString();
@@ -121,7 +123,12 @@ export class DataWatch {
     const { dataChecks, report } = this.#options;
     await this.#readReports();
     if (!dataChecks || this.#lastRepairs.size === 0) return undefined;
-    const found = await dataChecks.verify((line) => report(`comparing the members' data: ${line}`));
+    let nextLineAt = 0;
+    const found = await dataChecks.verify((line) => {
+      if (performance.now() < nextLineAt) return;
+      nextLineAt = performance.now() + PROGRESS_MS;
+      report(`comparing the members' data: ${line}`);
+    });
     // Without a majority, the intact members are said to differ from the damaged one.
     const isDisputed = found.members.some(({ name, state }) => name === this.#target?.name && state === "differs");
     for (const { name, state, detail } of found.members)

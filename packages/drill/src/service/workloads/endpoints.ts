@@ -1,4 +1,5 @@
 /** How the workloads reach a service that speaks Redis' or etcd's protocol, or that has a module. */
+import { setMaxListeners } from "node:events";
 import type { ConnectionOptions } from "node:tls";
 import { joinHostPort } from "@coracle/base/address";
 import { DrillError } from "../../errors.ts";
@@ -30,6 +31,8 @@ async function requireLeader(isLeader: Promise<boolean>): Promise<void> {
 export const moduleEndpoint: Endpoint<ServiceTarget> = {
   async open(access, dial) {
     const member = memberFor(access, dial, false);
+    // A module may open a socket with this signal for each operation.
+    setMaxListeners(0, dial.signal);
     return { member: member.name, channel: targetOf(access, member, dial) };
   },
 };
