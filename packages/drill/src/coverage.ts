@@ -43,6 +43,7 @@ const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
   "disk corruption": ["bit-flip", "lost-tail"],
   "a single cut link": ["cut-link"],
   "broken connections": ["flaky-links"],
+  "a slow link": ["slow-link"],
   "a leader that wakes up cut off": ["pause-partition"],
   "a crash during an election": ["election-crash"],
   "a power loss without the leader's disk": ["power-loss-failover"],

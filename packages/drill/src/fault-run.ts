@@ -140,7 +140,7 @@ export class FaultRun {
       if (reason === undefined) {
         this.#load?.burst(BURST_MS);
         await this.#sleep(BURST_MS);
-        await this.#runFault(fault, this.#announce(fault, n, plan.length));
+        await this.#runFault(fault, this.#announce(fault, n, plan.length), step.holdMs);
         await this.#load?.audit();
       } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });
     }
@@ -209,21 +209,18 @@ export class FaultRun {
     return this.#skipped;
   }
 
-  async #runFault(name: FaultName, report: (line: string) => void): Promise<void> {
+  async #runFault(name: FaultName, report: (line: string) => void, minHoldMs = 0): Promise<void> {
     // The default plan's timeout is short, and members that replay ballast take long to start.
     this.#timeoutMs = this.#options.timeoutMs * (this.#plan && faults[name].isSlow ? 2 : 1);
     // A busy machine may have caused an election since the last fault.
     await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
     let atMs = this.#recorder.now();
-    const input = this.#inputOf(
-      name,
-      () => termBefore,
-      report,
-      () => {
-        [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
-      },
-    );
+    const markStart = (): void => {
+      [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
+    };
+    const holdMs = Math.max(minHoldMs, this.#options.holdMs);
+    const input = { ...this.#inputOf(name, () => termBefore, report, markStart), holdMs };
     let injection: Injection;
     this.#currentReport = () => this.#reportOf(name, input, { how: "" }, atMs, termBefore);
     try {
@@ -276,7 +273,7 @@ export class FaultRun {
       await injection.completed?.();
       // Only now can a deposed leader give an answer that is provably stale.
       if (this.#plan && endsTerm && injection.heal) this.#load?.burst(HOLD_AFTER_FAILOVER_MS);
-      if (injection.heal) await this.#sleep(injection.lasts ? this.#options.holdMs : afterFailoverMs);
+      if (injection.heal) await this.#sleep(injection.lasts ? input.holdMs : afterFailoverMs);
     } finally {
       await injection.heal?.();
     }

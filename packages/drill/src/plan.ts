@@ -43,6 +43,8 @@ export interface Step {
   readonly insteadOf?: readonly FaultName[];
   /** It waits for a failover, which is in vain if the simpler faults have caused none. */
   readonly needsFailover?: true;
+  /** It stays in force for this long, if `--hold` is shorter. */
+  readonly holdMs?: number;
 }
 
 /** The last fault should end by then, which leaves time to read back and check within two minutes. */
@@ -50,6 +52,8 @@ const BUDGET_MS = 107_000;
 /** More than Patroni's TTL and Sentinel's down-after-milliseconds, which are both 30 s by default. */
 const FIRST_FAILOVER_TIMEOUT_MS = 45_000;
 const MIN_FAILOVER_TIMEOUT_MS = 8000;
+/** Long enough to prove that a lock does not end while a clock is behind. */
+const LONG_CLOCK_FAULT_MS = 20_000;
 /** How long a fault takes, as a multiple of a failover in which no member starts. The others count as 1. */
 const COSTS: Readonly<Partial<Record<FaultName, number>>> = {
   switchover: 0.5,
@@ -96,6 +100,7 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const switchover: Step[] = facts.hasSwitchover ? [{ fault: "switchover" }] : [];
   const wipe: Step[] = facts.allowsWipe ? [{ fault: "wipe", refusal: inMemory ?? whyNoCopy, needsFailover }] : [];
   const damage = facts.allowsWipe && facts.checksData ? (["old-volume", "bit-flip", "lost-tail"] as const) : [];
+  const clockBack: Step = { fault: "clock-back", ...(facts.isLong && { holdMs: LONG_CLOCK_FAULT_MS }) };
   const rare: Step[] = [
     ...(["api-away", "clock-forward", "disk-slow"] as const).map((fault) => ({ fault })),
     ...(["delete", "power-loss-one", "disk-full"] as const).map((fault) => risky(fault)),
@@ -110,6 +115,7 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
     { fault: "pause-partition" },
     { fault: "pause", insteadOf: ["pause-partition"] },
     { fault: "flaky-links" },
+    { fault: "slow-link" },
     ...cutLink,
     // All members restart before the followers lose power, which then meets files that were opened again.
     ...(facts.hasSnapshots ? ofThree(risky("snapshot")) : []),
@@ -119,7 +125,7 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
     ...ofThree(risky("election-crash", { needsFailover })),
     ...shuffled<Step>([{ fault: "clock-partition", needsFailover }, ...lagging, ...switchover], random),
     ...kill,
-    ...shuffled<Step>([...cutLink, ...lagging, ...wipe, stall, { fault: "clock-back" }], random),
+    ...shuffled<Step>([...cutLink, ...lagging, ...wipe, stall, clockBack], random),
     // By now even a service without ballast may have snapshots. This makes every member load its own.
     risky("reboot"),
     ...(facts.isLong ? shuffled(rare, random) : []),

@@ -105,9 +105,10 @@ function locks(has) {
     const current = held.get(lock)?.holder ?? null;
     if (op === "inspect") return { holder: current };
     if (op === "release" && current === holder) held.delete(lock);
-    const isGranted = op === "acquire" ? current === null || has("ignores holders", 1) : current === holder;
+    const isNew = op === "acquire" || op === "wait";
+    const isGranted = isNew ? current === null || has("ignores holders", 1) : current === holder;
     if (op === "release" || !isGranted) return { holder: null };
-    if (op === "acquire" || !has("ignores renewals", 1)) held.set(lock, { holder, untilMs: now + ttlMs });
+    if (isNew || !has("ignores renewals", 1)) held.set(lock, { holder, untilMs: now + ttlMs });
     return { holder };
   };
 }
@@ -115,11 +116,11 @@ function locks(has) {
 function watches(has, random: Random) {
   const [log, values] = [[], new Map()];
   let revision = 0;
-  return ({ op, changes, from }) => {
+  return ({ op, changes, from, prefix = "" }) => {
     if (op === "watch") {
       const first = from + Number(has("skips on resuming", 0.5)) - Number(has("repeats on resuming", 0.5));
       const last = revision - random.int(3);
-      const events = log.filter(([at]) => at >= first && at <= last);
+      const events = log.filter(([at, name]) => at >= first && at <= last && name.startsWith(prefix));
       return { events: has("reorders") ? events.reverse() : events };
     }
     if (op === "delete" && !values.get(changes[0][0])) return { events: [] };

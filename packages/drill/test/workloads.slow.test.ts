@@ -177,11 +177,12 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
       "watches watch",
       "watches delete",
       "locks release",
+      "locks wait",
       ...ETCD_COMMANDS.map((op) => `commands ${op}`),
     ]);
     expect(report.broken).toEqual([]);
     expect(lineOf(report, "Covered")).toBe(
-      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke); watches (Watch, Put, DeleteRange); commands (Put, DeleteRange, Range, Range at a revision, Txn, LeaseGrant, LeaseRevoke)",
+      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke, Lock); watches (Watch, Put, DeleteRange); commands (Put, DeleteRange, Range, Range at a revision, Txn, LeaseGrant, LeaseRevoke)",
     );
     expect(lineOf(report, "Not covered")).toContain("LeaseKeepAlive in locks (etcd does not replicate renewals)");
     const leases = execFileSync("etcdctl", [`--endpoints=127.0.0.1:${port}`, "lease", "list"]);

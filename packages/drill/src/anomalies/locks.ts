@@ -18,10 +18,12 @@ interface Claim {
 
 export type LockInput =
   | ({ readonly op: "acquire" | "renew" | "release" } & Claim)
+  /** Acquires it in a queue, and gives up after `waitMs`. */
+  | ({ readonly op: "wait"; readonly waitMs: number } & Claim)
   | { readonly op: "inspect" | "clear"; readonly lock: string };
 
 export interface LockOutput {
-  /** Who holds the lock: after `inspect`, anybody; after `acquire` and `renew`, the caller. Otherwise null. */
+  /** Who holds the lock: after `inspect`, anybody; after `acquire`, `wait` and `renew`, the caller. Otherwise null. */
   readonly holder: number | null;
   readonly lease?: string;
   /** The time that was granted, which may be more than was asked for. */
@@ -62,7 +64,7 @@ export function checkLocks(history: readonly Operation[], { skewMs = 0 } = {}): 
 
 function holdOf(acquire: Operation, history: readonly Operation[], skewMs: number): Hold[] {
   const { input } = acquire;
-  if (input.op !== "acquire" || acquire.output?.holder !== input.holder) return [];
+  if ((input.op !== "acquire" && input.op !== "wait") || acquire.output?.holder !== input.holder) return [];
   const own = history.filter((each) => "holder" in each.input && each.input.holder === input.holder && !each.isRefused);
   const renewals = own.filter((each) => each.input.op === "renew");
   const release = own.find((each) => each.input.op === "release");

@@ -14,8 +14,14 @@ export type WatchEvent = readonly [revision: number, ...Change];
 
 export type WatchInput =
   | { readonly op: "put" | "delete"; readonly changes: readonly Change[] }
-  /** It ends after `count` events, or at the revision `until`. */
-  | { readonly op: "watch"; readonly from: number; readonly count?: number; readonly until?: number };
+  /** It sees the names that begin with `prefix`, and ends after `count` events, or at the revision `until`. */
+  | {
+      readonly op: "watch";
+      readonly from: number;
+      readonly prefix?: string;
+      readonly count?: number;
+      readonly until?: number;
+    };
 
 export interface WatchOutput {
   /** What a write has caused, or a watch has delivered. */
@@ -55,20 +61,24 @@ export function checkWatches(history: readonly Operation[]): Finding[] {
 
 function checkWatch(watch: Operation, known: readonly (readonly [WatchEvent, Operation])[]): Finding[] {
   if (watch.input.op !== "watch" || !watch.output) return [];
-  const { from } = watch.input;
+  const { from, prefix = "" } = watch.input;
   const finding = (kind: string, what: string, ...others: Operation[]): Finding[] => [
     { kind, sentence: `A watch from revision ${from} at ${podOf(watch)} ${what}.`, operations: [...others, watch] },
   ];
   const delivered = new Set<string>();
   let last = 0;
   for (const event of watch.output.events) {
+    if (!event[1].startsWith(prefix))
+      return finding("invented-event", `delivered ${eventText(event)}, outside its prefix`);
     if (event[0] < from) return finding("duplicate-event", `went back to ${eventText(event)}`);
     if (delivered.has(String(event))) return finding("duplicate-event", `delivered ${eventText(event)} twice`);
     if (event[0] < last) return finding("reordered-events", `delivered ${eventText(event)} after revision ${last}`);
     delivered.add(String(event));
     last = event[0];
   }
-  const missed = known.find(([event]) => event[0] >= from && event[0] <= last && !delivered.has(String(event)));
+  const isDue = ([revision, name]: WatchEvent): boolean =>
+    revision >= from && revision <= last && name.startsWith(prefix);
+  const missed = known.find(([event]) => isDue(event) && !delivered.has(String(event)));
   if (missed) return finding("missed-event", `reached revision ${last} without ${eventText(missed[0])}`, missed[1]);
   const { overdue } = watch.output;
   if (overdue === undefined) return [];

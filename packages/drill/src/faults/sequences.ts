@@ -68,6 +68,26 @@ const flakyLinks: Fault = {
   },
 };
 
+const LINK_DELAY_MS = 100;
+
+/** The follower goes on serving clients, while the others acknowledge writes of which it has not heard yet. */
+const slowLink: Fault = {
+  endsTerm: false,
+  minReplicas: 2,
+  summary: "one follower gets the leader's data late (embedded cluster only)",
+  async inject(input) {
+    const follower = chooseFollower(input);
+    const target = nameOf(follower);
+    const heal = await inject(input, "network-delay", [follower], {
+      delayMs: LINK_DELAY_MS,
+      from: [input.leader.name],
+    });
+    input.burst?.(input.holdMs);
+    const how = `${target} gets the data of ${input.leader.name} ${LINK_DELAY_MS} ms late, for ${input.holdMs / 1000} s`;
+    return { how, target, lasts: true, heal };
+  },
+};
+
 const laggingFollower: Fault = {
   endsTerm: true,
   minReplicas: 3,
@@ -120,6 +140,7 @@ const reboot: Fault = {
 export const sequenceFaults = {
   "pause-followers": pauseFollowers,
   "flaky-links": flakyLinks,
+  "slow-link": slowLink,
   "lagging-follower": laggingFollower,
   "clock-partition": clockPartition,
   reboot,

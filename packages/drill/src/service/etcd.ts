@@ -23,7 +23,7 @@ export class EtcdChannel {
     this.#session = connect(url, tls).on("error", () => {});
   }
 
-  /** `method` is such as `KV/Range`. */
+  /** `method` is such as `KV/Range`, or with its package `v3lockpb.Lock/Lock`. */
   async call(method: string, request: Fields = {}): Promise<Buffer> {
     let reply: Buffer = Buffer.alloc(0);
     for await (const message of this.stream(method, request)) reply = message;
@@ -35,7 +35,8 @@ export class EtcdChannel {
     const message = encode(request);
     const prefix = Buffer.alloc(PREFIX_BYTES);
     prefix.writeUInt32BE(message.length, 1);
-    const head = { ":method": "POST", ":path": `/etcdserverpb.${method}`, "content-type": "application/grpc" };
+    const path = method.includes(".") ? `/${method}` : `/etcdserverpb.${method}`;
+    const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
     const token = this.token && { token: this.token };
     const stream = this.#session.request({ ...head, te: "trailers", ...token }, signal && { signal });
     const headers: IncomingHttpHeaders = {};

@@ -1,4 +1,9 @@
-/** Two locks that expire. Clients compete for the short one. The long one outlasts its round, and every failover in it. */
+/**
+ * Locks that expire. Clients compete for the short one. The long one outlasts its round, and every failover in it. The
+ * renewed one is always being renewed or running out, so that any snapshot has it. With etcd's lock service, clients also
+ * wait in a queue, and some give up.
+ */
+import { once } from "node:events";
 import type { LockInput as In, LockOutput as Out } from "../../anomalies/locks.ts";
 import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
@@ -7,7 +12,10 @@ import { bigintOf, numberOf, textOf } from "../protobuf.ts";
 import { type EtcdCommands, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
 import { get, isUnchanged, KV, put, txn } from "./etcd-requests.ts";
 
-const TTLS_MS = { short: 3000, long: 45_000 };
+const TTLS_MS = { short: 3000, long: 45_000, renewed: 3000 };
+const QUEUED = { lock: "queued", ttlMs: 5000 };
+const WAITS_MS = [30, 300, 2000, 2000];
+const WAITERS = 3;
 /** Enough to keep the short lock beyond its first time. */
 const RENEWALS = 10;
 /** How often a client tries to take a lock that it has seen held. */
@@ -25,17 +33,34 @@ export function planLocks({ random, operations, value }: Round): RoundPlan<In, O
       const got = yield { op: "acquire", ...wish };
       if (got.kind !== "done" || got.output.holder === null || lock === "long") continue;
       const claim = { ...wish, lease: got.output.lease };
-      const use = uses[turn++ % uses.length];
+      const use = lock === "renewed" ? "renew" : uses[turn++ % uses.length];
       if (use === "release") yield { op: "release", ...claim };
-      if (use === "renew") for (let n = 0; n < RENEWALS; n++) yield { op: "renew", ...claim };
+      if (use === "renew" && uses.includes(use)) for (let n = 0; n < RENEWALS; n++) yield { op: "renew", ...claim };
     }
   }
+  /** Returns whether it has had the lock. */
+  function* takeTurn(waitMs: number): Script<In, Out, boolean> {
+    const wish = { ...QUEUED, holder: value() };
+    const got = yield { op: "wait", ...wish, waitMs };
+    if (got.kind !== "done" || got.output.holder === null) return false;
+    // It keeps the lock for a while.
+    yield { op: "inspect", lock: "long" };
+    if (uses.includes("release")) yield { op: "release", ...wish, lease: got.output.lease };
+    return true;
+  }
+  function* waiter(): Script<In, Out> {
+    for (;;) yield* takeTurn(random.pick(WAITS_MS));
+  }
+  const waiters = operations.includes("wait") ? Array.from({ length: WAITERS }, waiter) : [];
   function* finish(): Script<In, Out> {
-    while ((yield* untilAnswered<In, Out>({ op: "inspect", lock: "short" })).holder !== null);
+    for (const lock of ["short", "renewed"])
+      while ((yield* untilAnswered<In, Out>({ op: "inspect", lock })).holder !== null);
+    while (waiters.length > 0 && !(yield* takeTurn(Math.max(...WAITS_MS))));
     yield* untilAnswered<In, Out>({ op: "inspect", lock: "long" });
   }
   const cleanUp = Object.keys(TTLS_MS).map((lock) => ({ op: "clear" as const, lock }));
-  return { clients: [client("short"), client("short"), client("long")], finish: finish(), cleanUp };
+  const clients = [client("short"), client("short"), client("long"), client("renewed"), ...waiters];
+  return { clients, finish: finish(), cleanUp };
 }
 
 const ifHeld = (command: string): string =>
@@ -63,7 +88,7 @@ export const redisLocks: RedisCommands<In, Out> = {
       await requireNoEviction(call);
       return (await call("SET", key, String(holder), "NX", "PX", ttlMs)) === null ? NOBODY : { holder };
     }
-    const changed = await call("EVAL", SCRIPTS[op], "1", key, String(holder), ttlMs);
+    const changed = await call("EVAL", SCRIPTS[op as keyof typeof SCRIPTS], "1", key, String(holder), ttlMs);
     return op === "renew" && changed === 1 ? { holder } : NOBODY;
   },
 };
@@ -73,9 +98,18 @@ async function revoke(etcd: EtcdChannel, lease: bigint): Promise<Out> {
   return NOBODY;
 }
 
+/** A waiter leaves the queue by revoking its lease. A LockRequest has the name (1) and the lease (2). */
+async function waitInQueue(etcd: EtcdChannel, key: string, lease: bigint, timeUp: AbortSignal): Promise<boolean> {
+  const locking = etcd.call("v3lockpb.Lock/Lock", { 1: key, 2: lease }).then(() => true);
+  const hasLock = await Promise.race([locking, timeUp.aborted ? false : once(timeUp, "abort").then(() => false)]);
+  if (!hasLock) await revoke(etcd, lease);
+  return hasLock;
+}
+
 /** Requests about leases have the TTL or the id as field 1. Their replies have the id as 2, and the TTL as 3. */
 export const etcdLocks: EtcdCommands<In, Out> = {
-  operations: { acquire: "LeaseGrant", inspect: "Txn", renew: "LeaseKeepAlive", release: "LeaseRevoke" },
+  operations: { acquire: "LeaseGrant", inspect: "Txn", renew: "LeaseKeepAlive", release: "LeaseRevoke", wait: "Lock" },
+  waitMs: (input) => (input.op === "wait" ? input.waitMs : 0),
   async perform(etcd, prefix, input, signal) {
     const key = `${prefix}:${input.lock}`;
     if (!("holder" in input)) {
@@ -93,6 +127,7 @@ export const etcdLocks: EtcdCommands<In, Out> = {
     }
     const granted = await etcd.call("Lease/LeaseGrant", { 1: input.ttlMs / 1000 });
     const lease = bigintOf(granted, 2);
+    if (op === "wait") return (await waitInQueue(etcd, key, lease, signal)) ? { holder, lease: String(lease) } : NOBODY;
     const { hasSucceeded } = await txn(etcd, [put(key, String(holder), lease)], [isUnchanged(key, 0)]);
     return hasSucceeded ? { holder, lease: String(lease), ttlMs: 1000 * numberOf(granted, 3) } : revoke(etcd, lease);
   },

@@ -5,7 +5,7 @@ import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
 import { listOf, type RedisCall, type RedisCommands } from "./client.ts";
 import { requireNoEviction } from "./locks.ts";
-import { KEYS, REDIS_COMMANDS, type RedisRequest, TTL_UNIT_MS, type Type, type Words } from "./redis-model.ts";
+import { FIELDS, KEYS, REDIS_COMMANDS, type RedisRequest, TTL_UNIT_MS, type Type, type Words } from "./redis-model.ts";
 import { multi } from "./transactions.ts";
 
 const pairsIn = (reply: RedisReply) =>
@@ -29,6 +29,10 @@ async function inspect(call: RedisCall, prefix: string, type: Type) {
   const [ttlOfA, ttlOfB] = times.map(Number).map((ms) => (ms < 0 ? 0 : Math.max(1, Math.round(ms / TTL_UNIT_MS))));
   return { values: { a: valueIn(a), b: valueIn(b) }, ttls: { a: ttlOfA, b: ttlOfB } };
 }
+
+/** Servers change a collection's encoding when it grows. So each set of keys has its own length of fields and items. */
+const PADDINGS = [0, 700, 100].map((length) => ".".repeat(length));
+const withoutPadding = (reply: unknown): unknown => JSON.parse(JSON.stringify(reply).replaceAll(/\.{100,}/g, ""));
 
 type Commands = readonly (readonly string[])[];
 
@@ -63,8 +67,13 @@ async function changeWatched(call: RedisCall, key: string, command: readonly str
   return [reply, outcome];
 }
 
-async function send(call: RedisCall, prefix: string, request: RedisRequest): Promise<unknown> {
-  const named = (words: Words) => words.map((word) => (word === "a" || word === "b" ? prefix + word : String(word)));
+async function send(call: RedisCall, key: string, { set, request }: CommandInput<RedisRequest>): Promise<unknown> {
+  const prefix = `${key}:${set}:`;
+  const inFull = (word: string): string => {
+    if (word === "a" || word === "b") return prefix + word;
+    return FIELDS.includes(word) ? word + PADDINGS[set % PADDINGS.length] : word;
+  };
+  const named = (words: Words) => words.map(String).map(inFull);
   if (request === "probe") return requireNoEviction(call).then(() => null);
   if ("inspect" in request) return inspect(call, prefix, request.inspect);
   if ("watch" in request) return changeWatched(call, prefix + request.watch, named(request.command));
@@ -74,5 +83,5 @@ async function send(call: RedisCall, prefix: string, request: RedisRequest): Pro
 
 export const redisCommands: RedisCommands<CommandInput<RedisRequest>, CommandOutput> = {
   operations: Object.fromEntries(REDIS_COMMANDS.map((name) => [name, name])),
-  perform: async (call, key, { set, request }) => ({ reply: await send(call, `${key}:${set}:`, request) }),
+  perform: async (call, key, input) => ({ reply: withoutPadding(await send(call, key, input)) }),
 };

@@ -48,7 +48,7 @@ interface Draw<Value> extends State<Value> {
 
 type Rows<Value> = Record<string, (draw: Draw<Value>) => Prediction<Words> | undefined>;
 
-const FIELDS = ["f", "g", "h", "i"];
+export const FIELDS = ["f", "g", "h", "i"];
 /** Keeps a string a number that JavaScript can count with. */
 const MAX_DIGITS = 12;
 const COMMANDS_AT_ONCE = 4;

@@ -1,10 +1,10 @@
-/** Two clients write, and three watch. Each watch resumes after the last one's revision, at the next member. */
+/** Two clients write, and five watch. Each watch resumes after the last one's revision, at the next member. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Change, WatchInput as In, WatchOutput as Out, WatchEvent } from "../../anomalies/watch.ts";
 import type { Round, RoundPlan, Script } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
+import { type Fields, fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
 import { type EtcdCommands, numberIn } from "./client.ts";
 import { KV, put, revisionOf, txn } from "./etcd-requests.ts";
 
@@ -12,8 +12,17 @@ const NAMES = ["x", "y", "z"];
 /** Large transactions make a round's history longer than the 1,000 events that a server may send at once. */
 const MANY_NAMES = Array.from({ length: 60 }, (_, n) => `k${n}`);
 const LARGE_SHARE = 0.15;
-/** One watcher resumes often. The others stay, and so are there when a member loses the leader or catches up. */
-const EVENT_COUNTS = [4, 500, 2000];
+/**
+ * Some resume often. The others stay, and so are there when a member loses the leader or catches up, or when a watch on
+ * another prefix ends.
+ */
+const WATCHERS = [
+  { count: 4 },
+  { count: 500 },
+  { count: 2000 },
+  { count: 2, prefix: "y" },
+  { count: 2000, prefix: "z" },
+];
 const WATCH_MS = 20_000;
 /** An event is overdue once so many reads have shown its change. A member that is frozen or slow answers none. */
 const OVERDUE_READS = 10;
@@ -21,6 +30,8 @@ const READ_EVERY_MS = 500;
 const REPLAY_SHARE = 0.1;
 const DELETE_SHARE = 0.2;
 const COMPACTED = "the revision is compacted";
+
+type Scope = (typeof WATCHERS)[number];
 
 export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
   /** Where replays begin. */
@@ -34,7 +45,7 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
     }
   }
   /** Returns the revision to resume from; undefined if the service no longer has it. */
-  function* watch(from: number, end: { count: number } | { until: number }): Script<In, Out, number | undefined> {
+  function* watch(from: number, end: Scope | { until: number }): Script<In, Out, number | undefined> {
     const outcome = yield { op: "watch", from, ...end };
     if (outcome.kind !== "done") return outcome.reason === COMPACTED ? undefined : from;
     return Math.max(from, ...outcome.output.events.map(([revision]) => revision + 1));
@@ -46,11 +57,11 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
       yield random.chance(DELETE_SHARE) ? { op: "delete", changes: [[random.pick(NAMES), null]] } : putOf(names);
     }
   }
-  function* watcher(count: number): Script<In, Out> {
+  function* watcher(scope: Scope): Script<In, Out> {
     for (;;) {
       let from: number | undefined = yield* mark();
       first ??= from;
-      while (from !== undefined) from = yield* watch(random.chance(REPLAY_SHARE) ? (first ?? from) : from, { count });
+      while (from !== undefined) from = yield* watch(random.chance(REPLAY_SHARE) ? (first ?? from) : from, scope);
       first = undefined;
     }
   }
@@ -58,7 +69,7 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
     const until = yield* mark();
     for (let from = first; from !== undefined && from <= until; ) from = yield* watch(from, { until });
   }
-  return { clients: [writer(), writer(), ...EVENT_COUNTS.map(watcher)], finish: finish() };
+  return { clients: [writer(), writer(), ...WATCHERS.map(watcher)], finish: finish() };
 }
 
 /** An Event has its type (1), of which 1 is a deletion, and the KeyValue (2). */
@@ -68,13 +79,19 @@ function eventOf(key: string, event: Buffer): WatchEvent {
   return [numberOf(pair, KV.modRevision), textOf(pair, KV.key).replace(`${key}:`, ""), value];
 }
 
+/** The first key (1) and the end (2), as a range and a watch take them. */
+const rangeOf = (prefix: string): Fields => ({
+  1: prefix,
+  2: prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1),
+});
+
 /** Resolves with a revision that the member has long had, and that is beyond `reached`. Rejects when `signal` aborts. */
-async function findOverdue(etcd: EtcdChannel, key: string, reached: () => number, signal: AbortSignal) {
+async function findOverdue(etcd: EtcdChannel, range: Fields, reached: () => number, signal: AbortSignal) {
   let [awaited, reads] = [0, 0];
   while (reads < OVERDUE_READS) {
     await delay(READ_EVERY_MS, undefined, { signal });
     // A serializable (7) read shows what this very member has applied.
-    const pairs = fieldsOf(await etcd.call("KV/Range", { 1: `${key}:`, 2: `${key};`, 7: 1 }), 2);
+    const pairs = fieldsOf(await etcd.call("KV/Range", { ...range, 7: 1 }), 2);
     if (awaited > reached()) reads++;
     else [awaited, reads] = [Math.max(0, ...pairs.map((pair) => numberOf(pair, KV.modRevision))), 0];
   }
@@ -83,7 +100,8 @@ async function findOverdue(etcd: EtcdChannel, key: string, reached: () => number
 
 /** What a watch has delivered counts also if it then breaks. Only whole replies are taken, and so whole revisions. */
 async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "watch" }, timeUp: AbortSignal) {
-  const { from, count = Infinity, until = Infinity } = input;
+  const { from, prefix = "", count = Infinity, until = Infinity } = input;
+  const range = rangeOf(`${key}:${prefix}`);
   const events: WatchEvent[] = [];
   const reached = (): number => events.at(-1)?.[0] ?? from - 1;
   const end = new AbortController();
@@ -93,9 +111,9 @@ async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "wa
     silence = { events: [...events], overdue };
     end.abort();
   };
-  findOverdue(etcd, key, reached, signal).then(giveUp, () => {});
+  findOverdue(etcd, range, reached, signal).then(giveUp, () => {});
   try {
-    for await (const reply of etcd.stream("Watch/Watch", { 1: { 1: `${key}:`, 2: `${key};`, 3: from } }, signal)) {
+    for await (const reply of etcd.stream("Watch/Watch", { 1: { ...range, 3: from } }, signal)) {
       // A WatchResponse has canceled (4), compact_revision (5), cancel_reason (6) and events (11).
       if (numberOf(reply, 5) > 0) throw new DrillError("not-settled", COMPACTED);
       if (numberOf(reply, 4) === 1) throw new DrillError("not-settled", `the watch was canceled: ${textOf(reply, 6)}`);

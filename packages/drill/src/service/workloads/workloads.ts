@@ -47,7 +47,7 @@ const isCommitted = ({ output }: WorkloadOperation<TransactionInput, Transaction
 const hasItem = ({ input, output }: WorkloadOperation<QueueInput, QueueOutput>): boolean =>
   input.op !== "take" || (output?.items?.length ?? 0) > 0;
 const isGranted = ({ input, output }: WorkloadOperation<LockInput, LockOutput>): boolean =>
-  (input.op !== "acquire" && input.op !== "renew") || output?.holder === input.holder;
+  !("holder" in input) || input.op === "release" || output?.holder === input.holder;
 const hasEvents = ({ output }: WorkloadOperation<WatchInput, WatchOutput>): boolean => (output?.events.length ?? 0) > 0;
 
 /** Many kinds of command need many operations, and old data needs a round that outlasts the default plan. */
@@ -149,7 +149,7 @@ export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
     ...ifCurrent(options, {
       counters: row(etcdCounters, { plan: planCounters, check: checkIncrements }),
       locks: row(etcdLocks, {
-        optional: ["renew", "release"],
+        optional: ["renew", "release", "wait"],
         leftOut: options.replicatesRenewals ? {} : { renew: "etcd does not replicate renewals" },
         isTelling: isGranted,
         plan: planLocks,
