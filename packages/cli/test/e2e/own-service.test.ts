@@ -31,7 +31,7 @@ async function drill(example: string, options: string) {
   };
 }
 
-it.runIf(program("etcd") && allowsPodNetworks()).concurrent(
+it.runIf(program("etcd") && allowsPodNetworks())(
   "etcd loses nothing when its leader is cut off",
   async ({ expect }) => {
     const { folder, code, report } = await drill("etcd", "--fault partition,disk-slow --context coracle");
@@ -45,7 +45,7 @@ it.runIf(program("etcd") && allowsPodNetworks()).concurrent(
   },
 );
 
-it.runIf(program("redis-server")).concurrent("Redis loses what a deposed master acknowledges", async ({ expect }) => {
+it.runIf(program("redis-server"))("Redis loses what a deposed master acknowledges", async ({ expect }) => {
   const { code, report, page } = await drill("redis-sentinel", "--fault pause");
   const [lost] = report.lostWrites;
   expect(lost).toMatchObject({ input: { op: "set" } });
