@@ -157,7 +157,10 @@ function whyNotRecovered(
 /** How many entries may be committed between the answers of two members. */
 const LAG_ENTRIES = 500;
 
-/** Uses one member until it fails, and then the next one, because every member serves clients. */
+/** Without this, a member that has once been away would have no clients for the rest of the drill. */
+const MOVE_ON_SHARE = 0.1;
+
+/** Uses one member for a while or until it fails, and then the next one, because every member serves clients. */
 class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
   readonly #access: Access;
   #memberIndex = Math.floor(Math.random() * 100);
@@ -171,7 +174,7 @@ class RoamingClient implements DrillClient<RegisterInput, RegisterOutput> {
     const member = members[this.#memberIndex % members.length];
     if (!member) return { kind: "refused", reason: "No member has an address." };
     const outcome = await outcomeAt(this.#access, member, key, input);
-    if (outcome.kind !== "done") this.#memberIndex++;
+    if (outcome.kind !== "done" || Math.random() < MOVE_ON_SHARE) this.#memberIndex++;
     return outcome;
   }
 
