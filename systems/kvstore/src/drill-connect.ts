@@ -10,7 +10,9 @@ export async function targetOf(access: Access, { host, port }: Member, atLeastMs
   return { host, port, timeoutMs, ...(await credentialsFrom((name, key) => access.secret(name, key))) };
 }
 
-export async function statusOf(access: Access, member: Member): Promise<LogStatus & { readonly pid: number }> {
+type Status = LogStatus & { readonly pid: number; readonly usedBytes?: number };
+
+export async function statusOf(access: Access, member: Member): Promise<Status> {
   await using client = await Client.open(await targetOf(access, member));
   return JSON.parse(formatReply(await client.call("STATUS")));
 }

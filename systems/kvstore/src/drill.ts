@@ -45,9 +45,9 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
     async addBallast(access, leader) {
       const words = ["SET", `drill:ballast${SLOT_0_TAG}`, "b".repeat(BALLAST_BYTES), "XX"];
       const target = await targetOf(access, leader, SLOW_COMMAND_MS);
-      const [, dataBytes = 0] = /^used_memory:(\d+)/m.exec(formatReply(await callOnce(target, "INFO", "memory"))) ?? [];
+      const { usedBytes = 0 } = await statusOf(access, leader);
       let addedBytes = 0;
-      for (; addedBytes <= ballastFor(Number(dataBytes)); addedBytes += BALLAST_BYTES) await callOnce(target, ...words);
+      for (; addedBytes <= ballastFor(usedBytes); addedBytes += BALLAST_BYTES) await callOnce(target, ...words);
       return addedBytes;
     },
   },

@@ -62,8 +62,10 @@ it("after the drill's ballast, an empty member gets a snapshot, and can be made 
   await expect.poll(() => drill.unsettled(access, 2)).toBeUndefined();
   // These take far more room in the data than in the log.
   const target = memberNamed(primary.id);
-  for (let n = 0; n < 12; n++) await callOnce({ ...target, timeoutMs: 30_000 }, "SETRANGE", `large${n}`, "900000", "x");
-  expect(await drill.snapshots.addBallast(access, target)).toBeGreaterThan(10_000_000);
+  for (let n = 0; n < 6; n++) await callOnce({ ...target, timeoutMs: 30_000 }, "SETRANGE", `large${n}`, "900000", "x");
+  const ballastBytes = await drill.snapshots.addBallast(access, target);
+  expect(ballastBytes).toBeGreaterThan(6 * 900_000);
+  expect(ballastBytes).toBeLessThan(32 << 20);
   expect(await drill.snapshots.logOf(access, memberNamed(id))).toMatchObject({ firstIndex: 1 });
 
   await stop();
