@@ -9,6 +9,7 @@ import { cutover, estimateCutover } from "../src/migration/cutover/cutover.ts";
 import { cutoverWithoutSource } from "../src/migration/cutover/without-source.ts";
 import { ImportClient } from "../src/migration/import-client.ts";
 import { CopyRequests } from "../src/migration/keys/requests.ts";
+import { FullScan } from "../src/migration/scan/full-scan.ts";
 import { type MigrationStatus, readMigrationStatus } from "../src/migration/status.ts";
 import { openRedis } from "../src/redis/connection.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
@@ -17,6 +18,7 @@ import { sharedSolo, tempDir } from "./support/fixtures.ts";
 import { Following } from "./support/following.ts";
 import { commandsOf } from "./support/importing.ts";
 import {
+  beforeCalls,
   countUp,
   follow,
   MANAGED,
@@ -189,6 +191,40 @@ describe.skipIf(!VALKEY)("by scan", () => {
     expect((await cutover(stopped(redis))).comparison).toEqual({ keys: 3, mendedKeys: 3 });
     const reads = ["mget a b stray soon", "hgetall h"];
     expect(await ours(...reads)).toBe(await redis.run(...reads));
+  });
+
+  it.each([
+    ["DEL", "hidden-del a"],
+    ["FUNCTION|FLUSH", "hidden-function flush"],
+  ])("the cutover notices a renamed %s after its comparison", async (name, write) => {
+    const renamed = "--rename-command del hidden-del --rename-command function hidden-function";
+    await using redis = await startSource(`${MANAGED} ${renamed} --notify-keyspace-events EA`);
+    await redis.run("set a 1");
+    await using _ = await scan(redis);
+    let line: string | undefined;
+    beforeCalls(() => line && redis.run(line));
+    const cutOverBeside = (command: string) => cutover({ ...stopped(redis), onCompared: () => (line = command) });
+    await expect(cutOverBeside(write)).rejects.toThrow(`still runs write commands: ${name}.`);
+    line = undefined;
+    // A service's own monitoring goes on, and is no write.
+    await cutOverBeside("hidden-config get port");
+    expect(await ours("get a")).toBe(await redis.run("get a"));
+  });
+
+  it("the cutover waits for the first copy", async () => {
+    await using redis = await startSource(`${MANAGED} --notify-keyspace-events EA`);
+    await redis.run("set a 1");
+    const { step } = FullScan.prototype;
+    let isWaiting = false;
+    vi.spyOn(FullScan.prototype, "step").mockImplementationOnce(async function (this: FullScan, ...args) {
+      await until(() => isWaiting);
+      return step.apply(this, args);
+    });
+    await using _ = await Following.begin(redis.source, solo.target);
+    await statusWith(({ phase }) => phase === "copying");
+    await expect(cutover({ ...stopped(redis), waitMs: 0 })).rejects.toThrow("keys are being copied");
+    const { comparison } = await cutover({ ...stopped(redis), onWait: () => (isWaiting = true) });
+    expect(comparison).toEqual({ keys: 1, mendedKeys: 0 });
   });
 
   it("a source without notifications is scanned again, but not once it has lost its data", async () => {

@@ -47,9 +47,9 @@ it("a long list is not parsed again for each chunk", () => {
   expect(searches).toBeLessThan(1200);
 });
 
-it("lists may be nested seven deep, but not eight", () => {
-  expect(parse(`${"*1\r\n".repeat(7)}:1\r\n`, 5)).toEqual([[[[[[[[1]]]]]]]]);
-  expect(() => parse(`${"*1\r\n".repeat(8)}:1\r\n`, 5)).toThrow("nested too deep");
+it("lists may be nested 31 deep, but not 32", () => {
+  expect(JSON.stringify(parse(`${"*1\r\n".repeat(31)}:1\r\n`, 5)[0])).toBe(`${"[".repeat(31)}1${"]".repeat(31)}`);
+  expect(() => parse(`${"*1\r\n".repeat(32)}:1\r\n`, 5)).toThrow("nested too deep");
 });
 
 it("the limit of 128 MiB counts all items of one reply, and no earlier reply", () => {

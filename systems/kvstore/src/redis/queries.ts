@@ -35,13 +35,18 @@ export async function readUsedCommands(client: Client): Promise<readonly UsedCom
     .filter(({ calls }) => calls > 0);
   if (used.length === 0) return [];
   const described = itemsOf(await client.call("COMMAND", "INFO", ...used.map(({ name }) => name)));
-  const flags = described.map((command) => itemsOf(itemsOf(command)[2] ?? null).map(formatReply));
-  return used.map(({ name, calls }, i) => ({
-    name: name.toLowerCase(),
-    calls,
-    isWrite: !!flags[i]?.includes("write"),
-  }));
+  // A renamed command is counted under its first name, which only the list of all commands still has.
+  const writes = new Set(writesAmong(described.includes(null) ? itemsOf(await client.call("COMMAND")) : described));
+  return used.map(({ name, calls }) => ({ name: name.toLowerCase(), calls, isWrite: writes.has(name.toLowerCase()) }));
 }
+
+/** The names, in lower case and including subcommands. */
+const writesAmong = (commands: readonly Reply[]): string[] =>
+  commands.flatMap((command) => {
+    const { 0: name = null, 2: flags = null, 9: subcommands = null } = itemsOf(command);
+    const isWrite = itemsOf(flags).map(formatReply).includes("write");
+    return [...(isWrite ? [formatReply(name).toLowerCase()] : []), ...writesAmong(itemsOf(subcommands))];
+  });
 
 /** NaN if the server keeps no counts. Its replication offset would not do: pings and expiries raise that too. */
 export async function countWrites(client: Client): Promise<number> {

@@ -4,7 +4,8 @@ import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 
 const [CR, LF] = [13, 10];
 const SHORT_LINE = 12;
-const MAX_DEPTH = 8;
+/** The reply to COMMAND has eight levels. */
+const MAX_DEPTH = 32;
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
 
 /** A list whose items have not all arrived. */

@@ -59,9 +59,7 @@ const RULES: Readonly<Record<string, Rule>> = {
         `notify-keyspace-events ${events === undefined ? "can't be read" : `is "${events}"`}. Add EA to it in the source's settings, or the cutover has more to copy.`,
       );
     if (!commands && !config)
-      yield error(
-        "Without CONFIG, INFO commandstats or COMMAND INFO, no cutover can tell that the writers have stopped.",
-      );
+      yield error("Without CONFIG, INFO commandstats or COMMAND, no cutover can tell that the writers have stopped.");
   },
   *replication({ forbidden, info, config, hasSentinel }, { isResharding }) {
     if (isResharding) yield error("The source is moving slots. Let that end first.");
@@ -79,7 +77,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       );
   },
   *commands({ commands }, { shards }) {
-    if (!commands) yield warning("Not checked: the source forbids INFO commandstats or COMMAND INFO.");
+    if (!commands) yield warning("Not checked: the source forbids INFO commandstats or COMMAND.");
     const missing = (commands ?? []).filter(({ name }) => !OPERATIONAL.test(name) && !shards[0]?.commands.has(name));
     const [writes, others] = [missing.filter(({ isWrite }) => isWrite), missing.filter(({ isWrite }) => !isWrite)];
     if (writes.length > 0)

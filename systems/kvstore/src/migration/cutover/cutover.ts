@@ -12,7 +12,7 @@ import { KvStoreError, messageOf } from "../../errors.ts";
 import { addressOf } from "../../redis/connection.ts";
 import type { FinalComparison } from "../compare/final.ts";
 import { ownsFence } from "../fence.ts";
-import { ImportError } from "../import-client.ts";
+import { type ImportClient, ImportError } from "../import-client.ts";
 import { releaseFollower } from "../keys/requests.ts";
 import { positionOf } from "../progress.ts";
 import { sentinelWarnings } from "../sentinel.ts";
@@ -27,17 +27,14 @@ import {
 } from "../sides.ts";
 import { readSource, type SourceTopology } from "../source.ts";
 import { CLIENT_NAME, lockSource } from "../source-lock.ts";
-import { type MigrationPhase, refuseMarked, statusOf, wrongPhase } from "../status.ts";
+import { statusOf, wrongPhase } from "../status.ts";
 import { fenceBarrier, stoppedWriters, type WriteBarrier } from "./barriers.ts";
 import { type ComparisonOptions, drainByComparison, estimatePause, refuseLongPause } from "./by-comparison.ts";
+import { awaitFirstCopy, awaitSmallLag, type WaitOptions } from "./readiness.ts";
 
-export interface CutoverOptions extends Addresses, ComparisonOptions {
-  /** How long the source's writers may wait for the store to catch up. */
-  readonly maxPauseMs: number;
-  /** How long to wait for a small lag before that. */
+export interface CutoverOptions extends Addresses, ComparisonOptions, WaitOptions {
+  /** How long to wait for the first copy and a small lag, while the writers go on. */
   readonly waitMs: number;
-  /** Called repeatedly during that wait. */
-  readonly onWait?: (phase: MigrationPhase) => void;
   /** Changes nothing on the source, and checks that it runs no write. */
   readonly areWritersStopped?: boolean | undefined;
   /** Gives up, unless the first shard is finishing already. */
@@ -54,9 +51,6 @@ export interface CutoverResult {
   readonly unfenceCommand?: string | undefined;
   readonly warnings: readonly string[];
 }
-
-/** The part of the pause that the lag may take beforehand. */
-const LAG_SHARE = 1 / 3;
 
 /** Rejects with `uncertain` if it must be run again. Each error says which side takes writes. */
 export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
@@ -86,7 +80,7 @@ export async function estimateCutover(options: CutoverOptions): Promise<number> 
   if (status.phase !== "following") throw wrongPhase(status);
   await using source = await openSourceSide(options.source);
   await lockSource(source);
-  if (!status.scan) return await awaitSmallLag(source, store, options);
+  if (!status.scan) return await rehearseDrain(source, store, options);
   const estimate = await estimatePause(source, store, { ...options, areWritersStopped: false });
   options.onEstimate?.(estimate);
   return estimate.durationMs;
@@ -102,8 +96,10 @@ async function decide(source: SourceSide, store: StoreSide, barrier: WriteBarrie
     const text = `${messageOf(cause)}\nThe cutover did not take place, and the source takes writes.`;
     throw new KvStoreError("refused", [text, ...warnings].join("\n"), { cause });
   };
-  const { scan } = statusOf(await store.statuses());
-  await (scan ? announcePause : awaitSmallLag)(source, store, options).then(barrier.prepare).catch(giveUp);
+  const deadline = performance.now() + options.waitMs;
+  const { scan } = await awaitFirstCopy(store, deadline, options).catch(giveUp);
+  const readying = scan ? announcePause(source, store, options) : awaitSmallLag(source, store, deadline, options);
+  await readying.then(barrier.prepare).catch(giveUp);
   const start = performance.now();
   const { id, ...found } = await (scan ? drainByComparison : drain)(source, store, barrier, options).catch(giveUp);
   await confirmTopology(source, options).then(barrier.confirm).catch(giveUp);
@@ -118,25 +114,18 @@ async function announcePause(source: SourceSide, store: StoreSide, options: Cuto
   refuseLongPause(estimate, options);
 }
 
-/** Resolves with the lag in milliseconds. */
-async function awaitSmallLag(source: SourceSide, store: StoreSide, options: CutoverOptions): Promise<number> {
-  const { waitMs, maxPauseMs, signal } = options;
-  const [deadline, maxLagMs] = [performance.now() + waitMs, Math.ceil(maxPauseMs * LAG_SHARE)];
-  for (;;) {
-    const start = performance.now();
-    if (await catchUp(source, store, maxLagMs, { signal, mustSettle: true }))
-      return Math.ceil(performance.now() - start);
-    signal?.throwIfAborted();
-    const status = statusOf(await store.statuses());
-    const isLate = performance.now() >= deadline;
-    if (["failed", "stopped"].includes(status.phase) || (isLate && status.phase !== "following"))
-      throw wrongPhase(status);
-    if (isLate) refuseMarked(status);
-    if (isLate)
-      throw new KvStoreError("refused", `The store stays more than ${maxLagMs} ms behind. See: kvstore migrate status`);
-    options.onWait?.(status.phase);
-  }
+/** Times what writers would wait for: the lag, a look at the source, and a commit on the first shard and the others. */
+async function rehearseDrain(source: SourceSide, store: StoreSide, options: CutoverOptions): Promise<number> {
+  const lagMs = await awaitSmallLag(source, store, performance.now() + options.waitMs, options);
+  const start = performance.now();
+  await confirmTopology(source, options);
+  await commitNothing(store.first);
+  await Promise.all(store.shards.slice(1).map(commitNothing));
+  return lagMs + Math.ceil(performance.now() - start);
 }
+
+const commitNothing = async (shard: ImportClient): Promise<void> =>
+  shard.note((await shard.status()).record?.id ?? "", CLIENT_NAME, "");
 
 /** Resolves with the id of a copy that has the source's last write. */
 async function drain(source: SourceSide, store: StoreSide, barrier: WriteBarrier, options: CutoverOptions) {
@@ -171,7 +160,7 @@ async function finishOthers({ shards }: StoreSide, id: string): Promise<void> {
 
 /** A killed run's FINISH may still be on its way through the log. An entry of our own is committed after it. */
 async function confirmUndecided({ first }: StoreSide): Promise<void> {
-  await first.note((await first.status()).record?.id ?? "", CLIENT_NAME, "");
+  await commitNothing(first);
   if ((await first.status()).record?.phase === "finished")
     throw new KvStoreError("refused", "An earlier cutover has taken effect.");
 }
