@@ -6,7 +6,7 @@ import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { applyRules } from "../src/commands/doctor.ts";
 import type { DeployedObject } from "../src/deployment.ts";
-import { inspectCapacity } from "../src/doctor/cluster-facts.ts";
+import { inspectCapacity, inspectImages } from "../src/doctor/cluster-facts.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
@@ -237,6 +237,13 @@ it.each([
   const nodes = [{ status: { allocatable: { cpu, memory: "8Gi" } } }];
   const kube = { list: async (kind: unknown) => ({ items: kind === resources.pods ? pods : nodes }) };
   expect(await inspectCapacity({ kube, system, items: system.items } as never)).toMatchObject(findings);
+});
+
+it("up finds its image on a node that also lists one without names", async () => {
+  const image = "docker.io/coracle/kvstore:0.2.0";
+  const nodes = [{ status: { images: [{ names: null }, { names: [image] }] } }];
+  const kube = { list: async () => ({ items: nodes }), raw: () => Promise.reject(new RangeError("not served")) };
+  expect(await inspectImages({ kube, items: running(image)[0]?.items } as never)).toEqual([]);
 });
 
 it("doctor warns a store's user if pods have public addresses", () => {
