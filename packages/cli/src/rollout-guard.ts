@@ -1,5 +1,5 @@
 /** The rollout guard of the plain manifests. Only `up` and `down` plan with it, so no command takes it for a member. */
-import { HELD_MIN_READY_SECONDS, HELD_PARTITION, ifFound, nameOf, resources } from "@coracle/kube";
+import { HELD_MIN_READY_SECONDS, HELD_PARTITION, ifFound, isManualRollout, nameOf, resources } from "@coracle/kube";
 import { shardOfStatefulSet } from "@coracle/kube/shards";
 import { namespaceOf, objectsOf, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
 import { podSpecOf } from "./doctor/pod-spec.ts";
@@ -39,7 +39,7 @@ export async function holdForNewGuard(deployment: SystemDeployment): Promise<voi
   const [replicated = "", validators] = [variable("STATEFULSETS"), variable("VALIDATORS")];
   for (const name of ofKind(deployment, "StatefulSet").map((item) => nameOf(item.object))) {
     const { spec, status } = (await kube.get(resources.statefulSets, name, { namespace }).catch(ifFound)) ?? {};
-    if (!spec || spec.updateStrategy?.type === "OnDelete" || spec.updateStrategy?.rollingUpdate?.partition) continue;
+    if (!spec || isManualRollout(spec)) continue;
     const hold = (change: object) => kube.patch(resources.statefulSets, name, { spec: change }, { namespace });
     if (validators && name.startsWith(`${validators}-`)) await hold({ minReadySeconds: HELD_MIN_READY_SECONDS });
     else if (shardOfStatefulSet(replicated, name) !== undefined && (status?.readyReplicas ?? 0) < (spec.replicas ?? 1))

@@ -23,7 +23,7 @@ export { fromKubeconfig } from "./config/kubeconfig.ts";
 export { type LoadOptions, loadConnection } from "./config/load.ts";
 export type { Credentials, KubeConnection, TlsSettings } from "./config/types.ts";
 export { ifFound, ignoreExisting, isKubeError, KubeError, type KubeErrorCode } from "./errors.ts";
-export { HELD_MIN_READY_SECONDS, HELD_PARTITION } from "./holds.ts";
+export { HELD_MIN_READY_SECONDS, HELD_PARTITION, isManualRollout } from "./holds.ts";
 export { INSTALLATION_LABEL, INSTALLATION_VARIABLE, type Installation, nameIn, SYSTEM_LABEL } from "./installation.ts";
 export { isPodReady, nameOf, servesTls } from "./pods.ts";
 export { quantity } from "./quantity.ts";

@@ -7,18 +7,12 @@
  *
  * docs/decisions/043-a-guard-paces-rollouts.md explains why the two kinds of StatefulSets are held differently.
  */
-import { HELD_MIN_READY_SECONDS, HELD_PARTITION } from "@coracle/kube";
+import { HELD_MIN_READY_SECONDS, HELD_PARTITION, isManualRollout } from "@coracle/kube";
 import { type Action, normal, warning } from "./actions.ts";
 import { isHealthy, type Member, type MemberSet, namesOf } from "./members.ts";
 
 /** How long a member may be down before it is replaced: longer than a container's restart, or than an election. */
 const MAX_DOWN_MS: Partial<Record<Member["health"], number>> = { stopped: 10_000, unready: 30_000 };
-
-const partitionOf = ({ object }: MemberSet): number => object.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
-
-/** With OnDelete or a partition of their own, operators pace the rollout themselves. */
-const isManual = (set: MemberSet): boolean =>
-  set.object.spec?.updateStrategy?.type === "OnDelete" || ![0, HELD_PARTITION].includes(partitionOf(set));
 
 /** Until the controller has seen a change, the status names the former template. */
 const isStatusCurrent = ({ object }: MemberSet): boolean =>
@@ -26,7 +20,7 @@ const isStatusCurrent = ({ object }: MemberSet): boolean =>
 
 /** For a StatefulSet that has all members. Kubernetes replaces them from the top, and looks only at those above. */
 export function planReplicas(set: MemberSet, nowMs: number): Action[] {
-  if (isManual(set)) return [];
+  if (isManualRollout(set.object.spec)) return [];
   const partition = needsHold(set) ? HELD_PARTITION : 0;
   const { currentRevision, updateRevision } = set.object.status ?? {};
   // Below the partition, a pod would come back with the current revision, and never get the new one.
@@ -78,7 +72,7 @@ export const planOrdered = (sets: readonly MemberSet[], nowMs: number): Action[]
 export const isSupermajority = (count: number, all: number): boolean => 3 * count > 2 * all;
 
 function holdValidator(set: MemberSet): Action[] {
-  if (!isManual(set) && set.object.spec?.minReadySeconds !== HELD_MIN_READY_SECONDS)
+  if (!isManualRollout(set.object.spec) && set.object.spec?.minReadySeconds !== HELD_MIN_READY_SECONDS)
     return [{ do: "patch", set, patch: { spec: { minReadySeconds: HELD_MIN_READY_SECONDS } } }];
   // Some versions of Kubernetes also wait for minReadySeconds before they scale a pod away.
   return set.surplus.filter(isHealthy).map((pod) => ({ do: "delete-pod", set, pod }));
@@ -86,7 +80,7 @@ function holdValidator(set: MemberSet): Action[] {
 
 const outdatedIn = (sets: readonly MemberSet[]) =>
   sets
-    .filter((set) => !isManual(set))
+    .filter((set) => !isManualRollout(set.object.spec))
     .flatMap((set) => set.members.filter(({ isOutdated }) => isOutdated).map((pod) => ({ set, pod })));
 
 const isLongDown = ({ health, downSinceMs }: Member, nowMs: number): boolean =>
