@@ -1,6 +1,6 @@
 /** Keys that are copied again during a migration: after a refused write, and where the source is followed by scan. */
-import { eventually, freePort, until } from "@coracle/testing";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { eventually, freePort, startRelay, until } from "@coracle/testing";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { fetchDumps } from "../src/backup/fetch-dumps.ts";
 import { callOnce, type Target } from "../src/client/client.ts";
 import { check } from "../src/migration/check/check.ts";
@@ -11,7 +11,7 @@ import { ImportClient } from "../src/migration/import-client.ts";
 import { CopyRequests } from "../src/migration/keys/requests.ts";
 import { FullScan } from "../src/migration/scan/full-scan.ts";
 import { type MigrationStatus, readMigrationStatus } from "../src/migration/status.ts";
-import { openRedis } from "../src/redis/connection.ts";
+import { openRedis, parseRedisUrl } from "../src/redis/connection.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
 import { READ_COMMANDS, SETUP_COMMANDS } from "./support/every-type.ts";
 import { sharedSolo, tempDir } from "./support/fixtures.ts";
@@ -222,7 +222,7 @@ describe.skipIf(!VALKEY)("by scan", () => {
     });
     await using _ = await Following.begin(redis.source, solo.target);
     await statusWith(({ phase }) => phase === "copying");
-    await expect(cutover({ ...stopped(redis), waitMs: 0 })).rejects.toThrow("keys are being copied");
+    await expect(cutover({ ...stopped(redis), waitMs: 0 })).rejects.toThrow(/keys are being copied.*--wait/s);
     const { comparison } = await cutover({ ...stopped(redis), onWait: () => (isWaiting = true) });
     expect(comparison).toEqual({ keys: 1, mendedKeys: 0 });
   });
@@ -233,6 +233,7 @@ describe.skipIf(!VALKEY)("by scan", () => {
     await redis.run("set a 1");
     await statusWith(({ scan, keys }) => scan?.isSilent && keys === 1);
     await using empty = await startSource(MANAGED);
+    expect((await readMigrationStatus(solo.target, empty.source)).problem).toContain("another history");
     await expect(cutover(stopped(empty))).rejects.toThrow("follows another server");
     await following.stop();
     following.start({ source: empty.source });
@@ -262,4 +263,27 @@ describe.skipIf(!VALKEY)("by scan", () => {
       await counting,
     );
   });
+});
+
+it.skipIf(!VALKEY).each([
+  ["replication", "+psync"],
+  ["scan", "-psync"],
+])("by %s, the follower leaves a running primary once its DNS name leads to the new one", async (method, right) => {
+  const flags = "--notify-keyspace-events EA --repl-ping-replica-period 3600";
+  await using old = await startSource(flags);
+  await using next = await startSource(`${flags} --replicaof 127.0.0.1 ${old.port}`);
+  await next.says("info replication", "master_link_status:up");
+  for (const node of [old, next]) await node.run(`acl setuser default ${right}`);
+  let { port } = old;
+  const name = await startRelay(() => port);
+  onTestFinished(name.stop);
+  const source = parseRedisUrl(`redis://127.0.0.1:${name.port}`);
+  await old.run("incr n", "wait 1 0");
+  await using following = await Following.begin(source, solo.target);
+  await reachFollowing(solo.target);
+  await next.run("replicaof no one", "incr n");
+  port = next.port;
+  await until(async () => (await ours("get n")) === "$1 2");
+  const { comparison } = await cutover({ source, target: solo.target, ...PATIENT });
+  expect([comparison ? "scan" : "replication", following.copies.length]).toEqual([method, 1]);
 });

@@ -33,7 +33,7 @@ describe.skipIf(isQuickRun)("the simulation detects a follower that", () => {
     ["takes keys of another node's slots", "router", "this.#isSourceSlot[slot]", "true", DIFFERS, 120],
     ["flushes all for one node of a cluster", "router", "!this.#isWholeSource", "false", DIFFERS, 16],
     ["acknowledges what is only spooled", "stream", "0 : writer.lowest.offset", "0 : spool.label.offset", /too early/],
-    ["stays with a former primary", "receiver", "this.source) this.disconnect()", "this.source) {}", /never caught up/],
+    ["stays with a former primary", "receiver", "#runId) this.disconnect()", "#runId) {}", /never caught up/],
     [
       "empties the first shard last",
       "follower",

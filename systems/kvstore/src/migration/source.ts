@@ -10,6 +10,8 @@ export interface SourcePrimary {
   /** The name of its replication stream. It comes from the slots, so a failover keeps it, and a resharding does not. */
   readonly stream: string;
   readonly node: RedisAddress;
+  /** Of a single server. It shows a failover that keeps the address, as behind a DNS name or a Service. */
+  readonly runId?: string | undefined;
   readonly slots: SlotRanges;
   /** Its replica, if the operator has named that. It supplies the dump, so that the primary does not fork. */
   readonly namedReplica?: RedisAddress | undefined;
@@ -47,9 +49,11 @@ export async function readSource(seed: RedisAddress, options: SourceOptions = {}
     if (hops === MAX_CHAINED_REPLICAS) throw notSettled(seed, "leads only to replicas");
     view = await viewOf(view.upstream, signal);
   }
-  const { node, shards } = view;
-  if (!shards)
-    return { isCluster: false, primaries: [primaryOf(node, ALL_SLOTS, replica)], isResharding: false, nodes: [node] };
+  const { node, runId, shards } = view;
+  if (!shards) {
+    const primaries = [{ ...primaryOf(node, ALL_SLOTS, replica), runId }];
+    return { isCluster: false, primaries, isResharding: false, nodes: [node] };
+  }
   const states = await Promise.all(shards.map((shard) => confirm(shard, signal)));
   return {
     isCluster: true,
@@ -74,6 +78,7 @@ export async function askSource<T>(
 
 interface View {
   readonly node: RedisAddress;
+  readonly runId?: string | undefined;
   readonly shards?: readonly ClusterShard[];
   /** What a standalone replica replicates. */
   readonly upstream?: RedisAddress;
@@ -99,7 +104,7 @@ function viewOf(node: RedisAddress, signal?: AbortSignal): Promise<View> {
       const replicaOf = / myself,slave\S* (\w+)/.exec(lines)?.[1];
       return { node, shards: shardsIn(await client.call("CLUSTER", "SLOTS"), node), replicaOf };
     }
-    if (info.role === "master") return { node };
+    if (info.role === "master") return { node, runId: info.run_id };
     if (info.master_host)
       return { node, upstream: atNode(node, { host: info.master_host, port: Number(info.master_port) }) };
     const text = `${addressOf(node)} is neither a primary nor a replica. If it is a Sentinel, name its primary instead.`;

@@ -134,7 +134,7 @@ async function measure(seed: RedisAddress, store: StoreSide, { phase, scan }: Mi
   await using source = await openSourceSide(seed);
   const isFenced = (await findFenced(source))?.includes(true);
   if (phase === "finished" && isFenced === false) return { isFenced, problem: "The source accepts writes too." };
-  if (phase !== "following" || scan) return { isFenced };
+  if (phase !== "following") return { isFenced };
   const [ends, statuses] = [await readStreamEnds(source), await store.statuses()];
   let lagBytes = 0;
   for (const { stream, replid, offset } of ends) {
@@ -146,6 +146,7 @@ async function measure(seed: RedisAddress, store: StoreSide, { phase, scan }: Mi
       };
     lagBytes += Math.max(0, ...positions.map((position) => offset - (position?.offset ?? 0)));
   }
+  if (scan) return { isFenced };
   const start = performance.now();
   const hasArrived = await catchUp(source, store, MAX_MEASURED_LAG_MS);
   return { isFenced, lagBytes, lagMs: hasArrived ? Math.round(performance.now() - start) : undefined };

@@ -18,7 +18,7 @@ const PASSING_PHASES: readonly MigrationPhase[] = ["receiving", "copying", "retr
 /** The part of the pause that the lag may take beforehand. */
 const LAG_SHARE = 1 / 3;
 
-/** Resolves with the latest status, in whatever phase. Only after the first copy is it sure to tell of a scan. */
+/** Resolves with a status that tells whether the source is scanned. The follower may have stopped meanwhile. */
 export async function awaitFirstCopy(
   store: StoreSide,
   deadline: number,
@@ -27,7 +27,9 @@ export async function awaitFirstCopy(
   for (;;) {
     options.signal?.throwIfAborted();
     const status = statusOf(await store.statuses());
-    if (!PASSING_PHASES.includes(status.phase) || performance.now() >= deadline) return status;
+    if (!PASSING_PHASES.includes(status.phase)) return status;
+    if (performance.now() >= deadline)
+      throw new KvStoreError("refused", `${wrongPhase(status).message}\nTry again later, or with a longer --wait.`);
     options.onWait?.(status.phase);
     await pause(POLL_MS, options.signal);
   }

@@ -1,6 +1,5 @@
 /** What the follower runs for each primary of the source: a replication stream, or else a scanner. */
 import type { DumpLimits } from "../../rdb/limits.ts";
-import type { RedisAddress } from "../../redis/connection.ts";
 import type { ImportRecord } from "../import-client.ts";
 import type { Progress } from "../progress.ts";
 import type { SourcePrimary } from "../source.ts";
@@ -27,7 +26,7 @@ export interface Feed {
   /** Whether it holds something that the store lacks, and the source may not have any more. */
   readonly hasUnsaved: boolean;
   /** Names the present primary. */
-  pointTo(node: RedisAddress): void;
+  pointTo(primary: SourcePrimary): void;
   /** Called each second with the first shard's record. */
   onHeartbeat?(record: ImportRecord): void;
   /** Resolves with whether it can go on for shards with these records. */

@@ -226,7 +226,7 @@ export class Follower {
       const { primaries } = await this.#readTopology(signal);
       const isSame = primaries.map(({ stream }) => stream).join() === streams.map(({ name }) => name).join();
       if (!isSame) throw new CopyAnew(SLOTS_CHANGED);
-      for (const [i, { node }] of primaries.entries()) streams[i]?.pointTo(node);
+      for (const [i, primary] of primaries.entries()) streams[i]?.pointTo(primary);
     }
   }
 }

@@ -3,6 +3,7 @@ import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { addressOf, type RedisAddress } from "../../redis/connection.ts";
 import type { SourcePoint } from "../progress.ts";
+import type { SourcePrimary } from "../source.ts";
 import type { Environment, Link } from "./environment.ts";
 import { CopyAnew, sourceLost } from "./failures.ts";
 import { BACKLOG_OVERRUN, mayHaveLostData, whyNotResumable } from "./resume.ts";
@@ -19,6 +20,8 @@ export class Receiver {
   readonly #retrier: Retrier;
   #node: RedisAddress;
   #link: Link | undefined;
+  /** Of the primary, when the link was opened. */
+  #runId = "";
   /** Whether the link is past its handshake and its dump. */
   #isStreaming = false;
   #acknowledged = 0;
@@ -42,8 +45,8 @@ export class Receiver {
   }
 
   /** Names the present primary. A former one may keep its link open for long. */
-  pointTo(node: RedisAddress): void {
-    if (addressOf(node) !== this.source) this.disconnect();
+  pointTo({ node, runId = this.#runId }: SourcePrimary): void {
+    if (addressOf(node) !== this.source || runId !== this.#runId) this.disconnect();
     this.#node = node;
   }
 
@@ -104,6 +107,7 @@ export class Receiver {
     const { source } = this.#environment;
     const node = this.#node;
     const history = await source.history(node, signal);
+    this.#runId = history.runId;
     this.#link = await source.connect(replica ?? node, signal);
     if (addressOf(node) !== this.source) throw this.#changed();
     return { link: this.#link, history };

@@ -1,10 +1,10 @@
 /** Follows one primary of the source. One loop fills the spool, and another applies it to the shards. */
 
 import type { Words } from "../../rdb/commands.ts";
-import type { RedisAddress } from "../../redis/connection.ts";
 import type { ImportRecord } from "../import-client.ts";
 import type { KeyId } from "../key-id.ts";
 import { EMPTY_POSITION, type Progress, positionOf, requestOf } from "../progress.ts";
+import type { SourcePrimary } from "../source.ts";
 import type { Environment } from "./environment.ts";
 import { SourceLost } from "./failures.ts";
 import { type Feed, type FeedOptions, routerFor } from "./feed.ts";
@@ -71,8 +71,8 @@ export class Stream implements Feed {
     return isCutOff ? !this.#running?.spool.isDrained : this.progress.phase !== "following";
   }
 
-  pointTo(node: RedisAddress): void {
-    this.receiver.pointTo(node);
+  pointTo(primary: SourcePrimary): void {
+    this.receiver.pointTo(primary);
   }
 
   onHeartbeat(record: ImportRecord): void {

@@ -21,6 +21,7 @@ import { type KeyId, keyOf } from "../key-id.ts";
 import { stepsToCopy } from "../keys/copy-key.ts";
 import { type KeyDump, KeyReader } from "../keys/key-reader.ts";
 import { type CopyRequest, EMPTY_POSITION, isHeld, type Progress, requestOf } from "../progress.ts";
+import type { SourcePrimary } from "../source.ts";
 import { afterBackoff, Changes } from "./changes.ts";
 import { FullScan, PAGE_KEYS } from "./full-scan.ts";
 import { Notifications } from "./notifications.ts";
@@ -52,6 +53,8 @@ export class Scanner implements Feed {
   readonly #retrier: Retrier;
   readonly #changes = new Changes();
   #node: RedisAddress;
+  /** Of the process that answers new connections there. */
+  #runId = "";
   #records: readonly ImportRecord[] = [];
   #writer: Writer | undefined;
   #scan: { readonly pages: FullScan; readonly begunAt: number } | undefined;
@@ -84,8 +87,8 @@ export class Scanner implements Feed {
     return { phase, keys: this.#scan?.pages.keys ?? 0, loadedBytes: 0, dumpBytes: 0, lagBytes: 0, scan };
   }
 
-  pointTo(node: RedisAddress): void {
-    this.#node = node;
+  pointTo({ node, runId = this.#runId }: SourcePrimary): void {
+    [this.#node, this.#runId] = [node, runId];
   }
 
   async prepareResume(_: string, records: readonly ImportRecord[]): Promise<boolean> {
@@ -111,6 +114,7 @@ export class Scanner implements Feed {
     const node = this.#node;
     const history = await this.#environment.source.history(node, signal);
     const { runId, replid, offset } = history;
+    this.#runId = runId;
     await writer.commit({});
     const last = writer.lowest;
     // A scan of a source that has come back empty would delete the last copy.
@@ -129,7 +133,7 @@ export class Scanner implements Feed {
     const { heartbeats, pause } = this.#environment;
     for (;;) {
       signal.throwIfAborted();
-      if (addressOf(session.node) !== this.source) throw failedOver();
+      if (addressOf(session.node) !== this.source || session.runId !== this.#runId) throw failedOver();
       const { record } = await heartbeats.status();
       // Once the first shard has finished, the others may at any moment.
       const isImporting = record?.phase === "importing";
