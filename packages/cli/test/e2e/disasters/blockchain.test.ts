@@ -1,6 +1,6 @@
 /** A mark is a wallet with coins. So it is served only if both its keys and its blocks are there. */
 import { nameOf, resource, resources } from "@coracle/kube";
-import { poll } from "@coracle/testing";
+import { eventually, poll } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { type Site, TIMEOUT_MS } from "./site.ts";
 import { describeDisasters } from "./table.ts";
@@ -57,12 +57,15 @@ describeDisasters({
     const keeper = (await site.members()).find((pod) => nameOf(pod) === KEEPER);
     await ask(site, keeper, "wallet/wallets", { name: mark });
     const { address } = await ask(site, keeper, `wallet/wallets/${mark}/addresses`, {});
-    // The miner may win against one block.
-    const { block_hashes: hashes } = await ask(site, keeper, "v1/mining/generatetoaddress", { nblocks: 3, address });
-    const isAtMiner = async () =>
-      (await site.sh(`kubectl -n ${site.namespace} exec miner-0 -- blockchain rpc getblock ${hashes.at(-1)}`)).code ===
-      0;
-    await poll(isAtMiner, Boolean, TIMEOUT_MS);
+    const rpc = (pod: string, words: string) => site.kubectl(`exec ${pod} -- blockchain rpc ${words}`);
+    const tips = () => Promise.all([KEEPER, "miner-0"].map((pod) => rpc(pod, "getbestblockhash")));
+    // Any of these blocks may lose a race against the miner, which then never asks for it.
+    const mine = async () => {
+      const { block_hashes: hashes } = await ask(site, keeper, "v1/mining/generatetoaddress", { nblocks: 3, address });
+      await eventually(tips, ([ours, miners]) => ours === miners, TIMEOUT_MS);
+      return JSON.parse(await rpc(KEEPER, `getblockheader ${hashes[0]}`)).confirmations;
+    };
+    await poll(mine, (confirmations) => confirmations > 0, TIMEOUT_MS);
   },
   async read(site, member) {
     if (nameOf(member) !== KEEPER) throw new TypeError("Miners serve no clients.");

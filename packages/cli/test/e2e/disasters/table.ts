@@ -33,7 +33,7 @@ const rows: readonly Row[] = [
     title: "a clone beside the original",
     async run({ production }) {
       const clone = await cloneOf(production, "clone");
-      return judgeCopy(clone, production, "clone").finally(() => clone.remove());
+      return thenRemove(clone, () => judgeCopy(clone, production, "clone"));
     },
   },
   {
@@ -53,15 +53,13 @@ const rows: readonly Row[] = [
       const { production } = scene;
       const staging = await stagingOf(scene);
       const { judgeSecondRestore } = production.world.subject;
-      try {
+      return thenRemove(staging, async () => {
         const named = `${restoreOfMoment(staging, production)} --store ${production.archived.store}`;
         if (judgeSecondRestore) return await judgeSecondRestore(staging, production, named);
         const command = await restore(staging, restoreOfMoment(staging, production), production.archived.store);
         staging.marks = production.marks;
         return `after ${command}, ${await judgeCopy(staging, production, "restore")}`;
-      } finally {
-        await staging.remove();
-      }
+      });
     },
   },
   {
@@ -174,12 +172,24 @@ async function expectNoCopyLost(site: Site, reached: Map<string, number>): Promi
 }
 
 /** The ends of all logs, since the cluster is gone by the time that anybody reads of a failure. */
-async function printLogs(world: World): Promise<void> {
-  for (const namespace of ["production", "clone", "staging"])
-    for (const pod of await new Site(world, namespace).pods()) {
-      const { output } = await world.coracle.sh(`kubectl logs -n ${namespace} ${nameOf(pod)} --tail 12`);
-      console.log(`${namespace}/${nameOf(pod)}\n${output}`);
+async function printLogs(...sites: readonly Site[]): Promise<void> {
+  for (const site of sites)
+    for (const pod of await site.pods()) {
+      const { output } = await site.sh(`kubectl logs -n ${site.namespace} ${nameOf(pod)} --tail 12`);
+      console.log(`${site.namespace}/${nameOf(pod)}\n${output}`);
     }
+}
+
+async function thenRemove(site: Site, judge: () => Promise<string>): Promise<string> {
+  try {
+    return await judge();
+  } catch (error) {
+    console.log(await site.status());
+    await printLogs(site);
+    throw error;
+  } finally {
+    await site.remove();
+  }
 }
 
 export function describeDisasters(subject: Subject): void {
@@ -204,7 +214,7 @@ export function describeDisasters(subject: Subject): void {
 
     for (const { title, run } of rowsOf(subject))
       it(title, async ({ onTestFailed }) => {
-        onTestFailed(() => printLogs(world), TIMEOUT_MS);
+        onTestFailed(() => printLogs(scene.production, new Site(world, "staging")), TIMEOUT_MS);
         const startedMs = Date.now();
         const outcome = await run(scene);
         await subject.check?.(scene.production);
