@@ -12,7 +12,7 @@ import { beginMigration } from "../src/migration/begin.ts";
 import { check } from "../src/migration/check/check.ts";
 import { compare } from "../src/migration/compare/compare.ts";
 import { abortMigration } from "../src/migration/cutover/abort.ts";
-import { cutover } from "../src/migration/cutover/cutover.ts";
+import { cutover, estimateCutover } from "../src/migration/cutover/cutover.ts";
 import { cutoverWithoutSource } from "../src/migration/cutover/without-source.ts";
 import { fence, noteFence } from "../src/migration/fence.ts";
 import { ImportClient } from "../src/migration/import-client.ts";
@@ -364,6 +364,8 @@ describe.skipIf(!VALKEY)("two shards", () => {
     await reachFollowing(target);
     const counting = Promise.all([countUp(high, "a"), countUp(low, "b")]);
     expect(await compare(options)).toMatchObject({ keys: { source: 3, store: 3 }, differences: [], uncomparedKeys: 0 });
+    expect(await estimateCutover(options)).toBeGreaterThan(0);
+    expect(await readMigrationStatus(target, low.source)).toMatchObject({ phase: "following", isFenced: false });
 
     const { finish } = ImportClient.prototype;
     const lost = new KvStoreError("connection", "The shard is gone.");
