@@ -45,7 +45,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: coracle/kvstore:0.3.0
+          image: coracle/kvstore:0.4.0
           imagePullPolicy: IfNotPresent
           args: ["backups", "agent"]
           ports:

@@ -96,7 +96,7 @@ spec:
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 15 }
       containers:
         - name: agent
-          image: coracle/mojave-sequencer:0.3.0
+          image: coracle/mojave-sequencer:0.4.0
           imagePullPolicy: IfNotPresent
           args: [backups, agent]
           envFrom:

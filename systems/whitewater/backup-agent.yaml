@@ -72,7 +72,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: whitewater:0.3.0
+          image: whitewater:0.4.0
           imagePullPolicy: IfNotPresent
           args: ["backups", "agent"]
           ports:

@@ -115,7 +115,7 @@ spec:
                 labelSelector: { matchLabels: { app: kvstore-guard } }
       containers:
         - name: guard
-          image: coracle/kvstore:0.3.0
+          image: coracle/kvstore:0.4.0
           imagePullPolicy: IfNotPresent
           args: [rollout-guard]
           env:

@@ -118,7 +118,7 @@ spec:
                 labelSelector: { matchLabels: { app: mezo-guard } }
       containers:
         - name: guard
-          image: coracle/mezo:0.3.0
+          image: coracle/mezo:0.4.0
           imagePullPolicy: IfNotPresent
           args: [rollout-guard]
           env:

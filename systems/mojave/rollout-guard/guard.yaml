@@ -105,7 +105,7 @@ spec:
                 labelSelector: { matchLabels: { app: mojave-guard } }
       containers:
         - name: guard
-          image: coracle/mojave-sequencer:0.3.0
+          image: coracle/mojave-sequencer:0.4.0
           imagePullPolicy: IfNotPresent
           args: [rollout-guard]
           env:
