@@ -38,5 +38,6 @@ export {
   type Workload,
   workloadOf,
 } from "./pods/workloads.ts";
+export { Progress, type StepSize } from "./progress.ts";
 export { saveFolder } from "./save-folder.ts";
 export { formatBytes } from "./units.ts";

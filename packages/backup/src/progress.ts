@@ -1,3 +1,4 @@
+/** Words the progress of long work, such as `step 2 of 4, sending the keys: 37 % of 56.6 MiB, 12.3 MiB/s`. */
 import { formatBytes } from "./units.ts";
 
 const REPORT_INTERVAL_MS = 2000;
@@ -12,4 +13,71 @@ export function countBytes(report: (sum: string) => void): (sizeBytes: number) =
     reportedAtMs = performance.now();
     report(formatBytes(sumBytes));
   };
+}
+
+/** How much work a step has. */
+export interface StepSize {
+  readonly total: number;
+  /** What is counted, in the plural. Default: bytes. */
+  readonly unit?: string | undefined;
+  /** What an earlier attempt has done. It counts towards the share, but not towards the rate. */
+  readonly done?: number | undefined;
+}
+
+/** Follows the steps of one command. */
+export class Progress {
+  readonly #steps: readonly string[];
+  #step: string;
+  #size: StepSize | undefined;
+  #done = 0;
+  #beganAtMs = performance.now();
+
+  /** `steps` are lower-case phrases, in their order. The first has begun. */
+  constructor(steps: readonly string[] = []) {
+    this.#steps = steps;
+    this.#step = steps[0] ?? "";
+  }
+
+  /** Begins a step, or begins it again. One that is not among the steps, such as a wait, has no number. */
+  begin(step: string, size?: StepSize): void {
+    this.#step = step;
+    this.#size = size;
+    this.#done = size?.done ?? 0;
+    this.#beganAtMs = performance.now();
+  }
+
+  add(amount: number): void {
+    this.#done += amount;
+  }
+
+  /** For work that is counted elsewhere. */
+  set(done: number): void {
+    this.#done = done;
+  }
+
+  /** A lower-case phrase, without a full stop. */
+  get line(): string {
+    const number = this.#steps.indexOf(this.#step) + 1;
+    const hasNumber = number > 0 && this.#steps.length > 1;
+    const title = hasNumber ? `step ${number} of ${this.#steps.length}, ${this.#step}` : this.#step;
+    return this.#size ? `${title}: ${this.#share(this.#size)}` : title;
+  }
+
+  /** Reports the line every two seconds, until `work` has ended. */
+  async reportDuring<T>(report: (line: string) => void, work: () => Promise<T>): Promise<T> {
+    const timer = setInterval(() => report(this.line), REPORT_INTERVAL_MS);
+    try {
+      return await work();
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  #share({ total, unit, done: doneBefore = 0 }: StepSize): string {
+    const format = (amount: number): string => (unit ? `${amount} ${unit}` : formatBytes(amount));
+    const percent = this.#done >= total ? 100 : Math.floor((100 * this.#done) / total);
+    const elapsedMs = Math.max(1, performance.now() - this.#beganAtMs);
+    const rate = Math.round((1000 * Math.max(0, this.#done - doneBefore)) / elapsedMs);
+    return `${percent} % of ${format(total)}, ${format(rate)}/s`;
+  }
 }
