@@ -8,6 +8,7 @@
  */
 export { CHROMIUM_ARGS } from "./browser.ts";
 export { makeCertificate } from "./certificates.ts";
+export { allowsCpuLimits, Cgroup, limitCpu } from "./cgroup.ts";
 export { ManualClock } from "./clock.ts";
 export { copyVolume, damageFile, damageSeeds, dataFiles, FILE_DAMAGES, type FileDamage } from "./damage.ts";
 export { type HeldWrites, holdWrites } from "./disk.ts";
