@@ -1,20 +1,38 @@
 /**
  * Encrypts objects in the format of age (age-encryption.org/v1), so that `age --decrypt` reads them too. Writing needs
- * only public keys ("recipients"); reading needs one private key ("identity").
+ * only public keys ("recipients"); reading needs one private key ("identity"). The library handles keys and the
+ * header, and age-payload.ts the content.
  */
-import { ReadableStream } from "node:stream/web";
+import assert from "node:assert/strict";
 import { messageOf } from "@coracle/base";
+import { EMPTY_PAYLOAD_BYTES, openPayload, sealPayload } from "./age-payload.ts";
 import type { Chunks } from "./destination/types.ts";
 import { WatchedContent } from "./destination/watched-content.ts";
 import { BackupError } from "./errors.ts";
 
 const IDENTITY_PREFIX = "AGE-SECRET-KEY-";
+/** Enough for hundreds of post-quantum recipients. */
+const MAX_HEADER_BYTES = 1 << 20;
+/** A header's last line is this, 43 characters of its MAC, and a line feed. */
+const MAC_PREFIX = "\n--- ";
+const MAC_LINE_BYTES = MAC_PREFIX.length + 44;
 const loadAge = () => import("age-encryption");
 
 export async function* encrypt(recipients: readonly string[], content: Chunks): Chunks {
   const encrypter = new (await loadAge()).Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
-  yield* await encrypter.encrypt(ReadableStream.from(content));
+  // The library tells the file key only to recipients. This one adds nothing to the header.
+  let fileKey: Uint8Array | undefined;
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      fileKey = Uint8Array.from(key);
+      return [];
+    },
+  });
+  const emptyFile = await encrypter.encrypt("");
+  assert(fileKey !== undefined, "every recipient is given the file key");
+  yield emptyFile.subarray(0, -EMPTY_PAYLOAD_BYTES);
+  yield* sealPayload(fileKey, content);
 }
 
 /** Throws `wrong-key`, `damaged`, or the error of `content`. `name` is for messages. */
@@ -26,7 +44,8 @@ export async function* decrypt(identities: readonly string[], content: Chunks, n
   const watched = new WatchedContent(content);
   const chunks = watched[Symbol.asyncIterator]();
   try {
-    yield* await decrypter.decrypt(ReadableStream.from(chunks));
+    const { header, payload } = await splitHeader(chunks);
+    yield* openPayload(await decrypter.decryptHeader(header), payload);
   } catch (cause) {
     watched.throwIfFailed();
     throw messageOf(cause).includes("no identity matched")
@@ -35,6 +54,25 @@ export async function* decrypt(identities: readonly string[], content: Chunks, n
   } finally {
     await chunks.return(undefined);
   }
+}
+
+async function splitHeader(chunks: AsyncGenerator<Uint8Array>): Promise<{ header: Buffer; payload: Chunks }> {
+  let start = Buffer.alloc(0);
+  while (start.length < MAX_HEADER_BYTES) {
+    const next = await chunks.next();
+    if (next.done) break;
+    start = Buffer.concat([start, next.value]);
+    const macOffset = start.subarray(0, MAX_HEADER_BYTES).indexOf(MAC_PREFIX);
+    const end = macOffset + MAC_LINE_BYTES;
+    if (macOffset >= 0 && end <= start.length)
+      return { header: start.subarray(0, end), payload: prepend(start.subarray(end), chunks) };
+  }
+  throw new BackupError("damaged", "The header of the encryption has no end.");
+}
+
+async function* prepend(first: Uint8Array, rest: Chunks): Chunks {
+  yield first;
+  yield* rest;
 }
 
 /** The private keys in the text of a key file. Throws `bad-setting` if it has none; `origin` names it. */

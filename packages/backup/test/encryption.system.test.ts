@@ -33,6 +33,43 @@ it.skipIf(!age)("writes what age decrypts", async () => {
   expect(execFileSync(age as string, ["--decrypt", "-i", path], { input: sealed }).equals(plain)).toBe(true);
 });
 
+it.skipIf(!age).each([0, 1, 65_535, 65_536, 65_537, 131_072])(
+  "exchanges %i bytes with age, both ways",
+  async (size) => {
+    const path = join(dir, "key");
+    await writeFile(path, keyFile);
+    const input = plain.subarray(0, size);
+    const ours = await buffer(encrypt(recipients, chunksOf(input)));
+    expect(execFileSync(age as string, ["--decrypt", "-i", path], { input: ours }).equals(input)).toBe(true);
+    expect((await open(execFileSync(age as string, ["--encrypt", "-i", path], { input }))).equals(input)).toBe(true);
+  },
+);
+
+it.each([37, 65_536, 65_552])("reads and writes content that arrives in parts of %i bytes", async (size) => {
+  async function* partsOf(bytes: Buffer) {
+    for (let offset = 0; offset < bytes.length; offset += size)
+      yield* [bytes.subarray(offset, offset + size), Buffer.of()];
+  }
+  const written = await buffer(encrypt(recipients, partsOf(plain)));
+  expect((await buffer(decrypt(identities, partsOf(written), "object"))).equals(plain)).toBe(true);
+});
+
+it("refuses chunks that were dropped, swapped or added", async () => {
+  const start = sealed.length - plain.length - 3 * 16;
+  const chunk = (number: number) => sealed.subarray(start + number * 65_552, start + (number + 1) * 65_552);
+  const openChunks = (numbers: number[]) => open(Buffer.concat([sealed.subarray(0, start), ...numbers.map(chunk)]));
+  expect((await openChunks([0, 1, 2])).equals(plain)).toBe(true);
+  for (const numbers of [[], [0], [0, 1], [0, 2], [1, 0, 2], [0, 1, 2, 2]])
+    await expect(openChunks(numbers)).rejects.toMatchObject({ code: "damaged" });
+});
+
+it("refuses a file that ends early or has a flipped bit, at every offset", async () => {
+  const small = await buffer(encrypt(recipients, chunksOf(plain.subarray(0, 5))));
+  for (const [offset, byte] of small.entries())
+    for (const damaged of [small.subarray(0, offset), small.with(offset, byte ^ 1)])
+      await expect(open(damaged)).rejects.toMatchObject({ code: expect.stringMatching(/^(damaged|wrong-key)$/) });
+});
+
 it("tells a wrong key from damage and from a broken download", async () => {
   await expect(open(sealed, [])).rejects.toMatchObject({ code: "wrong-key" });
   await expect(open(sealed, parseIdentities(await generateKeyFile(), ""))).rejects.toMatchObject({ code: "wrong-key" });
