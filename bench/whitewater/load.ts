@@ -109,7 +109,7 @@ export class Caller {
   #taken = 0;
   #settle: ((isAnswered: boolean) => void) | undefined;
 
-  private constructor(socket: Socket, method: string) {
+  constructor(socket: Socket, method: string) {
     this.#socket = socket;
     this.#headers = callHeaders(method);
     socket.write(GREETING);

@@ -1,0 +1,97 @@
+/** The systems under a CPU quota: how each is started, written to, and told to change its leader. */
+import { execFile } from "node:child_process";
+import { connect } from "node:net";
+import { resolve } from "node:path";
+import { promisify } from "node:util";
+import { eventually } from "@coracle/testing";
+import { HOST, startKvstore, startValkey } from "../kvstore/systems.ts";
+import { callRedis } from "../parts/redis.ts";
+import { Caller, PUT, putOf } from "../whitewater/load.ts";
+import {
+  endpointsOf,
+  leaderPort,
+  programOf,
+  type System,
+  startEtcd,
+  startWhitewater,
+  V3,
+} from "../whitewater/servers.ts";
+import type { Writer } from "./clients.ts";
+
+export interface Contender {
+  readonly pids: readonly number[];
+  /** Does not wait for the connection. Like a Service, it knows where the primary is. */
+  connect(client: number): Promise<Writer>;
+  switchover(): Promise<unknown>;
+}
+
+const SCRIPT = "local n = redis.call('INCR', KEYS[1])\nreturn redis.call('PEXPIRE', KEYS[1], 60000 + n)";
+const VALUE = "v".repeat(100);
+
+function redisWriter(port: number, client: number): Writer {
+  const words = client % 2 ? ["EVAL", SCRIPT, "1", `n:${client}`] : ["SET", `s:${client}`, VALUE];
+  const request = `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
+  let settle = (_isAcknowledged: boolean): void => {};
+  const socket = connect({ host: HOST, port, noDelay: true })
+    .on("data", (reply) => settle(String(reply) === (client % 2 ? ":1\r\n" : "+OK\r\n")))
+    .on("error", () => {})
+    .on("close", () => settle(false));
+  const write = () =>
+    new Promise<boolean>((resolve) => {
+      settle = resolve;
+      socket.write(request);
+    });
+  return { write, close: () => socket.destroy() };
+}
+
+export async function kvstore(checkout: string): Promise<Contender> {
+  const load = (path: string) => import(resolve(checkout, "systems/kvstore/dist", path));
+  const { switchover } = await load("cli/switchover.js");
+  let { group, pids, port } = await startKvstore("sync", 3, (await load("testing/process-group.js")).ProcessGroup);
+  return {
+    pids,
+    async connect(client) {
+      port = (await group.holder())?.port ?? port;
+      return redisWriter(port, client);
+    },
+    switchover: () => switchover({ host: HOST, port, timeoutMs: 10_000 }),
+  };
+}
+
+export async function valkey(): Promise<Contender> {
+  let { pids, port } = await startValkey();
+  const replication = async () => String(await callRedis(port, "INFO", "replication"));
+  return {
+    pids,
+    connect: async (client) => redisWriter(port, client),
+    async switchover() {
+      await callRedis(port, "FAILOVER");
+      port = Number(await eventually(async () => /master_port:(\d+)/.exec(await replication())?.[1], Boolean));
+    },
+  };
+}
+
+const etcdctl = (port: number, ...words: string[]) =>
+  promisify(execFile)("etcdctl", ["--endpoints", endpointsOf([port]), ...words], { env: V3 });
+
+/** The clients are spread over all members. */
+async function raftGroup({ ports, pids }: System): Promise<Contender> {
+  const leader = leaderPort(ports);
+  const follower = ports.find((port) => port !== leader) as number;
+  const [, followerId = ""] = (await etcdctl(follower, "endpoint", "status")).stdout.split(", ");
+  return {
+    pids: pids(),
+    async connect(client) {
+      const port = ports[client % ports.length] as number;
+      const caller = new Caller(connect({ host: HOST, port, noDelay: true }), PUT);
+      const put = putOf(`bench/${client}`, Buffer.from(VALUE));
+      return { write: () => caller.ask(put), close: () => caller.close() };
+    },
+    switchover: () => etcdctl(leader, "move-leader", followerId),
+  };
+}
+
+export const whitewater = async (checkout: string): Promise<Contender> =>
+  raftGroup(await startWhitewater(undefined, { program: programOf(resolve(checkout)) }));
+
+export const etcd = async (): Promise<Contender> => raftGroup(await startEtcd());
