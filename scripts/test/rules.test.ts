@@ -24,7 +24,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/bft": ["wal", "wire"],
   "packages/evm": [],
   "packages/cluster": ["wal"],
-  "packages/backup": ["kube", "pod"],
+  "packages/backup": ["kube", "pod", "wire"],
   "packages/drill": ["backup", "kube", "sim"],
   "packages/bridge": ["sim"],
   "packages/cli": ["backup", "bridge", "cluster", "drill", "kube"],

@@ -19,6 +19,8 @@ export type { Chunks, Destination, StoredObject } from "./destination/types.ts";
 export { isDestinationUrl, parseDestination } from "./destination/url.ts";
 export { generateKeyFile, parseIdentities, parseRecipients } from "./encryption.ts";
 export { type FolderBackups, folderBackupSystem } from "./folder-system.ts";
+export { type InstallResult, installBackup, previewInstall } from "./install/install.ts";
+export type { InstallOptions } from "./install/plan.ts";
 export { fingerprintOf, type Location } from "./location.ts";
 export { parseTime } from "./parse-time.ts";
 export { countBytes } from "./progress.ts";
@@ -37,6 +39,9 @@ export type {
   ChainMember,
   ChainPart,
   FirstLoad,
+  InstallPeer,
+  InstallSurvey,
+  InstallSystem,
   LogBatch,
   LogEntry,
   LogEvent,
@@ -45,4 +50,6 @@ export type {
   RecoveryContext,
   ShardHistory,
   SourceMember,
+  StagedCopy,
+  Unsuited,
 } from "./source.ts";

@@ -5,7 +5,7 @@ export type BackupErrorCode =
   | "unavailable"
   /** The destination refuses the credentials. */
   | "denied"
-  /** The destination has no free space. */
+  /** The destination, or a disk that a restore needs, has too little free space. */
   | "full"
   /** An object or a backup is not there. */
   | "missing"
@@ -49,7 +49,7 @@ export class DivergedError extends BackupError {
   }
 }
 
-/** A member's copy of a chain failed. Another member's may be good. */
+/** A member has failed, or is away. Another member, or another attempt, may do better. */
 export class MemberError extends BackupError {
   constructor(message: string, options?: ErrorOptions) {
     super("unavailable", message, options);

@@ -1,10 +1,19 @@
-/** A member's side of `SourceMember` and `ChainMember`. This entry point is small, since servers load it. */
+/** A member's side of `SourceMember`, `ChainMember` and `InstallSystem`. This entry point is small, since servers load it. */
 import { pause } from "@coracle/base/async";
+import type { MemberState } from "./source.ts";
 
 export { type PartFlags, parseAfter, type ServedChain, serveBlocks } from "./block-stream.ts";
 
-/** `stopped`: it acknowledges nothing more, and its log can still be read. */
-export type MemberState = "running" | "stopping" | "stopped";
+export { InstallReceiver, type ReceiverOptions } from "./install/receiver.ts";
+export type {
+  CommitOrder,
+  Installer,
+  InstallerState,
+  InstallJob,
+  RemoteHistory,
+  StageContext,
+} from "./install/types.ts";
+export type { MemberState, StagedCopy } from "./source.ts";
 
 const LONG_POLL_MS = 1000;
 /** An agent that has not asked for this long is taken to be gone. */

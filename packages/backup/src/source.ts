@@ -1,7 +1,8 @@
 /** What a system supplies for scheduled backups and point-in-time recovery. */
+
+import type { WireOptions, WirePeer } from "@coracle/wire";
 import type { ChainSurvey } from "./block-stream.ts";
 import type { Chunks } from "./destination/types.ts";
-import type { MemberState } from "./member.ts";
 
 /** An entry of a log. `epoch` is Raft's term. Together they identify the history up to that entry. */
 export interface Position {
@@ -124,6 +125,9 @@ export interface BackupSource extends AsyncDisposable {
   members?(signal: AbortSignal): Promise<readonly SourceMember[]>;
 }
 
+/** `stopped`: it acknowledges nothing more, and its log can still be read. */
+export type MemberState = "running" | "stopping" | "stopped";
+
 /** A member with a `FinalLogOffer`. The calls must work without DNS, the Kubernetes API or other members. */
 export interface SourceMember {
   readonly id: string;
@@ -168,6 +172,8 @@ export interface RecoveryContext {
   readonly signal: AbortSignal;
   /** Reports progress. */
   log(line: string): void;
+  /** For a `load` that can still fail after it has replaced the data: records the lineage now. Never rejects. */
+  onReplaced?(): Promise<void>;
 }
 
 export interface RebuildTarget {
@@ -186,6 +192,47 @@ export interface FirstLoad {
   hasLostData?(signal: AbortSignal): Promise<boolean>;
   /** Loads a rebuilt backup, and resolves with a summary. It can be repeated, and never replaces clients' data. */
   load(context: RecoveryContext, folder: string): Promise<string>;
+  /** Called instead of `load`, once the members have installed the backup themselves. It may be repeated. */
+  onInstalled?(signal: AbortSignal): Promise<void>;
+}
+
+/** What a member has made of its shard's history. */
+export interface StagedCopy {
+  /** The same on all members of a shard. */
+  readonly digest: string;
+  /** JSON, for `InstallSurvey.review` and `Installer.commit`. */
+  readonly details?: unknown;
+}
+
+/** Where a member's `InstallReceiver` is reached. */
+export interface InstallPeer extends WirePeer {
+  readonly shard: number;
+}
+
+/** Why the data has to go through the log instead, as a phrase. */
+export interface Unsuited {
+  readonly unsuited: string;
+}
+
+export interface InstallSurvey {
+  /** All members of the shards to restore. */
+  readonly members: readonly InstallPeer[];
+  /** The members' secrets. Both sides prove that they know one, and speak TLS. */
+  readonly secrets: readonly string[];
+  /** For members that share a port with something else. */
+  readonly connect?: WireOptions["connect"];
+  /** Set if the store keeps its id. */
+  readonly store?: string | undefined;
+  /** The last word before the commit, given one copy of each shard. The summary is such as "1,204 keys". */
+  review(copies: readonly StagedCopy[]): { readonly summary: string } | Unsuited;
+}
+
+/** The agent's part when members without data install a backup themselves. install/types.ts has theirs. */
+export interface InstallSystem {
+  /** Finds the members of one shard, or of all. Rejects while one is missing, and is then called again. */
+  survey(shard: number | undefined, signal: AbortSignal): Promise<InstallSurvey | Unsuited>;
+  /** How much disk a member needs for a base backup that takes `storedBytes` in the archive. */
+  neededBytes(base: ShardHistory["base"], storedBytes: number): number;
 }
 
 export interface BackupSystem {
@@ -193,6 +240,7 @@ export interface BackupSystem {
   /** If so, backups reach a bucket only encrypted. */
   readonly hasPrivateKeys: boolean;
   readonly firstLoad?: FirstLoad;
+  readonly install?: InstallSystem;
   /** Where `connect` finds the members. Outside Kubernetes, it tells apart the stores of one machine. */
   address?(): string;
   /** Runs in the agent's pod. */

@@ -64,7 +64,7 @@ export async function recordOwner(context: ClaimContext, store: string, minMs = 
 }
 
 export async function recordParent(
-  context: ClaimContext,
+  context: Pick<ClaimContext, "destination" | "runtime" | "signal" | "system">,
   store: string,
   record: ParentRecord,
   atMs = context.runtime.wallMs(),

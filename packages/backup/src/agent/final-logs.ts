@@ -11,8 +11,7 @@
 import { messageOf } from "@coracle/base";
 import type { Tip } from "../catalogue/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
-import type { MemberState } from "../member.ts";
-import type { BackupSource, LogBatch, LogEntry, Position, SourceMember } from "../source.ts";
+import type { BackupSource, LogBatch, LogEntry, MemberState, Position, SourceMember } from "../source.ts";
 import { SOURCE_TIMEOUT_MS } from "./context.ts";
 import { within } from "./runtime.ts";
 import type { AgentContext } from "./steps.ts";

@@ -5,9 +5,9 @@ import { storeOf } from "../destination/locate.ts";
 import type { Destination } from "../destination/types.ts";
 import { parseIdentities } from "../encryption.ts";
 import { BackupError } from "../errors.ts";
+import { keepLoadingIfAwaited, loadIfAwaited } from "../install/first-load.ts";
 import { locationOf } from "../location.ts";
 import { parseTime } from "../parse-time.ts";
-import { keepLoadingIfAwaited, loadIfAwaited } from "../recovery/first-load.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf } from "./inputs.ts";
 

@@ -3,6 +3,7 @@ import { pipeline } from "node:stream/promises";
 import { backupNow, recordRestore } from "../agent/now.ts";
 import { listBackups } from "../catalogue/list.ts";
 import { BackupError } from "../errors.ts";
+import { installBackup, previewInstall } from "../install/install.ts";
 import { parseTime } from "../parse-time.ts";
 import { type ArchiveOptions, fetchBackup } from "../recovery/fetch.ts";
 import { restoreBackup } from "../recovery/restore.ts";
@@ -22,6 +23,7 @@ export interface Flags {
   readonly backupKey?: string;
   readonly out?: string;
   readonly dryRun?: boolean;
+  readonly preview?: boolean;
   readonly yes?: boolean;
   readonly backup?: boolean;
 }
@@ -83,6 +85,15 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
     },
     run: restore,
   },
+  install: {
+    help: "have members without data install a backup themselves, or go on with that",
+    flags: {
+      ...recovering,
+      "--preview": "only check the members, their room and the key",
+      "--dry-run": "also read and check the archived objects, but change nothing",
+    },
+    run: install,
+  },
   restored: {
     help: "record a restore that another command has made, so that it is not taken for old disks",
     flags: {
@@ -125,6 +136,14 @@ async function restore({ system, options, flags, io: { env } }: Call) {
   using destination = env.BACKUP_URL ? await destinationOf(system.name, env) : undefined;
   const keepIn = flags.backup && destination ? { destination, recipients: await recipientsOf(env) } : undefined;
   return await restoreBackup(system, { ...options, keepIn, recordIn: destination });
+}
+
+async function install({ system, options, flags, io: { env } }: Call) {
+  using recordIn = env.BACKUP_URL ? await destinationOf(system.name, env) : undefined;
+  const run = flags.preview ? previewInstall : installBackup;
+  const result = await run(system, { ...options, recordIn, isDryRun: flags.dryRun });
+  if (!("unsuited" in result)) return result;
+  return { ...result, isOk: false, text: `Nothing was changed, and this needs backups restore: ${result.unsuited}` };
 }
 
 async function restored({ system, options, flags }: Call) {

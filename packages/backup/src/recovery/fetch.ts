@@ -106,12 +106,24 @@ export async function fetchBackup(
   const recovery = await prepareRecovery(system, options);
   const { plan, access } = recovery;
   const warnings = [...plan.warnings, ...(await findUnlistedBases(plan, options))];
-  let routes = plan.routes.map(([best]) => best);
+  const best = plan.routes.map(([route]) => route);
   access.log(`Rebuilding store ${plan.catalogue.store} as of ${formatTime(plan.timeMs)}.`);
-  for (;;) {
+  return withOlderRoutes(recovery, best, async (routes, detours) => {
+    const summary = await fillFolder(options.folder, () => rebuild(recovery, routes, options.folder));
+    return resultOf(recovery, routes, summary, [...warnings, ...detours]);
+  });
+}
+
+/** Runs `attempt`, and again with an older base backup for each that `checked` finds damaged. */
+export async function withOlderRoutes<T>(
+  { plan, access }: Recovery,
+  best: readonly Route[],
+  attempt: (routes: readonly Route[], warnings: readonly string[]) => Promise<T>,
+): Promise<T> {
+  const warnings: string[] = [];
+  for (let routes = best; ; ) {
     try {
-      const summary = await fillFolder(options.folder, () => rebuild(recovery, routes, options.folder));
-      return resultOf(recovery, routes, summary, warnings);
+      return await attempt(routes, warnings);
     } catch (error) {
       if (!(error instanceof RouteError && error.isInBase)) throw error;
       const older = olderRoute(plan, error);
@@ -135,7 +147,7 @@ function olderRoute({ catalogue, routes }: Plan, error: RouteError): Route {
   throw new BackupError(error.code, `${error.message} ${advice}`, { cause: error.cause });
 }
 
-function resultOf(
+export function resultOf(
   { system, plan }: Recovery,
   routes: readonly Route[],
   summary: string,

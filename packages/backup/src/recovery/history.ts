@@ -10,7 +10,7 @@ import type { BaseFile } from "../format/records.ts";
 import { countBytes } from "../progress.ts";
 import type { LogEntry, ShardHistory } from "../source.ts";
 import { formatBytes, formatTime } from "../units.ts";
-import { type LogBounds, type ReadAccess, readLog } from "./read-log.ts";
+import { type LogBounds, type LogSize, measureLog, type ReadAccess, readLog } from "./read-log.ts";
 import { readRanges } from "./read-ranges.ts";
 
 export interface HistoryAccess extends ReadAccess {
@@ -45,7 +45,7 @@ export class HistoryReader {
         read: (order) => this.#watched(readRanges(access, route.base, order, count)),
       },
       read: (name) => this.#read(name, count),
-      entries: () => this.#entries(),
+      entries: () => this.entriesAfter(facts.position.index),
       entriesBeyond: () => this.#entriesBeyond(),
     };
   }
@@ -92,17 +92,24 @@ export class HistoryReader {
     this.#unchecked.delete(file);
   }
 
-  async *#entries(): AsyncGenerator<readonly LogEntry[]> {
+  /** About how much of the log the history has: whole segments count. */
+  async measureLog(): Promise<LogSize> {
+    const { branch } = this.route;
+    return branch ? measureLog(this.#access, branch, this.#bounds) : { sizeBytes: 0, entries: 0 };
+  }
+
+  /** Like `history.entries`, for a reader that has those up to `afterIndex`. */
+  async *entriesAfter(afterIndex: number): AsyncGenerator<readonly LogEntry[]> {
     const { shard, facts } = this.route.base;
     const { timeMs, lastIndex } = this.#bounds;
-    let last = { index: facts.position.index, timeMs: facts.timeMs };
+    let last = { index: afterIndex, timeMs: facts.timeMs };
     const count = countBytes((sum) =>
       this.#access.log(`Shard ${shard}: replayed ${sum} of the log so far, up to ${formatTime(last.timeMs)}.`),
     );
     // At its own time the base is the answer: the log after it may be damaged, or have entries that the members had lost
     // by then. Only a log that ends in that very millisecond is at least as new.
     const isBaseEnough = timeMs === facts.timeMs && timeMs !== this.route.branch?.tip.untilMs;
-    for await (const batch of isBaseEnough ? [] : this.#log(this.#bounds)) {
+    for await (const batch of isBaseEnough ? [] : this.#log({ ...this.#bounds, afterIndex })) {
       const cut = batch.findIndex((entry) => entry.timeMs > timeMs || entry.index > lastIndex);
       const entries = cut < 0 ? batch : batch.slice(0, cut);
       last = entries.at(-1) ?? last;
@@ -114,7 +121,7 @@ export class HistoryReader {
   }
 
   async *#entriesBeyond(): AsyncGenerator<readonly LogEntry[]> {
-    while (this.#endIndex === undefined) for await (const _ of this.#entries());
+    while (this.#endIndex === undefined) for await (const _ of this.history.entries());
     yield* this.#log({ afterIndex: this.#endIndex, lastIndex: Infinity, timeMs: Infinity });
   }
 

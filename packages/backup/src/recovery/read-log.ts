@@ -44,6 +44,22 @@ export async function* readLog(
   }
 }
 
+export interface LogSize {
+  readonly sizeBytes: number;
+  readonly entries: number;
+}
+
+/** Only lists the segments. One that is missing ends the count, and fails the reading later. */
+export async function measureLog(access: ReadAccess, branch: Branch, bounds: LogBounds): Promise<LogSize> {
+  let [sizeBytes, entries] = [0, 0];
+  for await (const step of stepsOf(access, branch, bounds, withMerged)) {
+    if ("error" in step) break;
+    sizeBytes += step.segment.sizeBytes;
+    entries = step.segment.lastIndex - bounds.afterIndex;
+  }
+  return { sizeBytes, entries };
+}
+
 const isFault = (error: unknown): error is BackupError =>
   isBackupError(error, "damaged") || isBackupError(error, "missing");
 

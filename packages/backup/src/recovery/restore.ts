@@ -7,6 +7,8 @@ import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
 import { type ArchiveOptions, type FetchResult, fetchBackup } from "./fetch.ts";
 
+const RECORD_TIMEOUT_MS = 90_000;
+
 export interface RestoreBackupOptions extends ArchiveOptions {
   readonly isDryRun?: boolean | undefined;
   /** Where the running store is archived before it is replaced. */
@@ -24,7 +26,8 @@ export interface RestoreResult extends FetchResult {
 /** Rebuilds a moment, and has the system load it. Rejects with `refused` if the system has no `load`. */
 export async function restoreBackup(system: BackupSystem, options: RestoreBackupOptions): Promise<RestoreResult> {
   const { shard, isDryRun = false } = options;
-  if (!system.load)
+  const load = system.load?.bind(system);
+  if (!load)
     throw new BackupError(
       "refused",
       `A restore of ${system.name} stops its pods, which this command can't do. Run: coracle restore ${system.name} --from URL`,
@@ -34,23 +37,47 @@ export async function restoreBackup(system: BackupSystem, options: RestoreBackup
   const result = await fetchBackup(system, { ...options, folder });
   const undo = isDryRun ? null : await keepPresent(system, options);
   await using context = await openScratch(options);
-  const loaded = await system.load(context, { folder, timeMs: result.timeMs, shard, isDryRun });
-  if (!isDryRun) await recordLineage(system, options, result);
+  const target = { folder, timeMs: result.timeMs, shard, isDryRun };
+  const loaded = isDryRun
+    ? await load(context, target)
+    : await withLineage(system, options, result, (onReplaced) => load({ ...context, onReplaced }, target));
   return { ...result, text: `${result.text}\n${loaded}`, isDryRun, undo };
 }
 
-/** Never rejects: the data is restored, and without the record a later restore only asks for `--store`. */
-export async function recordLineage(
+/**
+ * Records the lineage once: when `load` says that the data is replaced, or else after it. A failure of that is only logged,
+ * since the data is restored, and without the record a later restore only asks for `--store`.
+ */
+export async function withLineage<T>(
   system: BackupSystem,
   options: RestoreBackupOptions,
   { store, timeMs }: FetchResult,
-): Promise<void> {
-  const { recordIn: destination, shard, log } = options;
-  if (!destination) return;
-  await recordRestore(system, { ...options, destination }, { store, untilMs: timeMs, shard }).catch((error: unknown) =>
-    log?.(`The archive could not record the restore, so a later one may ask for --store: ${messageOf(error)}`),
-  );
+  load: (onReplaced: () => Promise<void>) => Promise<T>,
+): Promise<T> {
+  const { recordIn: destination, shard } = options;
+  let [isReplaced, isRecorded] = [false, false];
+  const record = async (): Promise<void> => {
+    isReplaced = true;
+    if (!destination || isRecorded) return;
+    // Not the command's signal: an interrupt does not bring the former data back.
+    const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS);
+    await recordRestore(system, { ...options, destination, signal }, { store, untilMs: timeMs, shard });
+    isRecorded = true;
+  };
+  try {
+    // Members may answer the agent only once `load` has ended, so there is a second attempt.
+    const result = await load(() => record().catch(() => undefined));
+    isReplaced = true;
+    return result;
+  } finally {
+    if (isReplaced) await record().catch(warnOfLostLineage(options));
+  }
 }
+
+export const warnOfLostLineage =
+  ({ log }: Pick<RestoreBackupOptions, "log">) =>
+  (error: unknown): void =>
+    log?.(`The archive could not record the restore, so a later one may ask for --store: ${messageOf(error)}`);
 
 async function keepPresent(system: BackupSystem, options: RestoreBackupOptions): Promise<RestoreResult["undo"]> {
   const { keepIn, log } = options;

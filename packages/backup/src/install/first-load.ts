@@ -1,14 +1,17 @@
 /** Gives a new store the backup that it waits for. The store decides whether it is new, so no agent has to remember. */
 import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
+import { fetchBackup } from "../recovery/fetch.ts";
+import { type RestoreBackupOptions, withLineage } from "../recovery/restore.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem, FirstLoad } from "../source.ts";
-import { fetchBackup } from "./fetch.ts";
-import { type RestoreBackupOptions, recordLineage } from "./restore.ts";
+import { installBackup } from "./install.ts";
 
 const MIN_RETRY_MS = 500;
 const MAX_RETRY_MS = 60_000;
 const CHECK_EVERY_MS = 10_000;
+/** The pods of a new store may wait for their volumes and images. */
+const FIND_MEMBERS_MS = 120_000;
 
 export interface FirstLoadOptions extends RestoreBackupOptions {
   readonly signal: AbortSignal;
@@ -28,18 +31,28 @@ export async function loadIfAwaited(system: BackupSystem, store: FirstLoad, opti
       // Asking is cheap, but each further attempt downloads the backup.
       retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
       const wanted = (await store.hasLostData?.(signal)) ? ownNewest(options) : options;
-      await using context = await openScratch(options);
-      context.log(`The store waits for a backup. Reading ${wanted.destination.url}`);
-      const fetched = await fetchBackup(system, { ...wanted, folder: context.scratch });
-      context.log(fetched.text);
-      context.log(await store.load(context, context.scratch));
-      await recordLineage(system, options, fetched);
+      await load(system, store, wanted);
       return options.onAwaited(false);
     } catch (error) {
       if (!signal.aborted) options.onProblem(messageOf(error));
     }
     await pause(retryMs, signal);
   }
+}
+
+async function load(system: BackupSystem, store: FirstLoad, options: FirstLoadOptions): Promise<void> {
+  await using context = await openScratch(options);
+  const { log, scratch: folder } = context;
+  log(`The store waits for a backup. Reading ${options.destination.url}`);
+  const installed = await installBackup(system, { ...options, keepsMoment: true, findMembersMs: FIND_MEMBERS_MS });
+  if (!("unsuited" in installed)) {
+    await store.onInstalled?.(options.signal);
+    return log(installed.text);
+  }
+  if (system.install) log(`The data goes through the log, which is slower: ${installed.unsuited}`);
+  const fetched = await fetchBackup(system, { ...options, folder });
+  log(fetched.text);
+  log(await withLineage(system, options, fetched, (onReplaced) => store.load({ ...context, onReplaced }, folder)));
 }
 
 /** The backup that a store began with lacks all that it has been given since. */

@@ -1,0 +1,181 @@
+/** A member's end of an installation: it answers the agent, and keeps the staged copy and its receipt. */
+import { lstat, mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { Duplex } from "node:stream";
+import { createSerialQueue } from "@coracle/base/async";
+import { replaceFile, syncPath } from "@coracle/base/files";
+import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
+import { createEndpoint, type WireEndpoint } from "@coracle/wire";
+import { BackupError } from "../errors.ts";
+import {
+  decodeMessage,
+  encodeMessage,
+  type MemberStatus,
+  type Receipt,
+  type Requests,
+  wireOptionsOf,
+} from "./protocol.ts";
+import { Staging } from "./staging.ts";
+import type { Installer, InstallerState } from "./types.ts";
+
+const RECEIPT_FILE = "receipt.json";
+const TIDY_EVERY_MS = 1000;
+
+export interface ReceiverOptions {
+  readonly id: string;
+  /** A folder of its own on the data volume. It is made when it is needed. */
+  readonly dir: string;
+  /** The members' secrets. Without one, nobody can connect. */
+  readonly secrets: () => readonly string[];
+  readonly installer: Installer;
+  /** For `listen`. */
+  readonly address?: { readonly host: string; readonly port: number };
+}
+
+type Handlers = { readonly [M in keyof Requests]: (request: Requests[M], bytes: Buffer) => Promise<void> | void };
+
+export class InstallReceiver {
+  readonly #options: ReceiverOptions;
+  readonly #copyDir: string;
+  readonly #endpoint: WireEndpoint;
+  readonly #serially = createSerialQueue();
+  #receipt: Receipt | undefined;
+  #staging: Staging | undefined;
+  #tidyTimer: NodeJS.Timeout | undefined;
+
+  /** Deletes a copy whose receipt is missing or damaged. */
+  static async open(options: ReceiverOptions): Promise<InstallReceiver> {
+    const receiver = new InstallReceiver(options);
+    const file = join(options.dir, RECEIPT_FILE);
+    const read = async () => parseCheckedJson(await readFile(file, "utf8"), file) as unknown as Receipt;
+    receiver.#receipt = await read().catch(() => undefined);
+    if (receiver.#receipt) receiver.#keepTidy();
+    else await receiver.#discard();
+    return receiver;
+  }
+
+  private constructor(options: ReceiverOptions) {
+    const { id, dir, secrets, address } = options;
+    this.#options = options;
+    this.#copyDir = join(dir, "copy");
+    const handlers = { request: (_: string, method: string, payload: Buffer) => this.#answer(method, payload) };
+    this.#endpoint = createEndpoint({ ...wireOptionsOf(secrets), ...address, listen: !!address, id, handlers });
+  }
+
+  get state(): InstallerState {
+    return this.#options.installer.state(this.#receipt?.job);
+  }
+
+  /** Opens its port, unless that is open, and resolves with it. */
+  async listen(): Promise<number> {
+    await this.#endpoint.start();
+    return this.#endpoint.port;
+  }
+
+  /** Takes a connection that another listener has accepted. `head` is what was read from it. */
+  accept(socket: Duplex, head?: Uint8Array): void {
+    this.#endpoint.accept(socket, head);
+  }
+
+  /** The next process goes on with what is staged. */
+  async stop(): Promise<void> {
+    await this.#endpoint.stop();
+    await this.#serially(async () => {
+      clearInterval(this.#tidyTimer);
+      await this.#staging?.stop();
+    });
+  }
+
+  readonly #handlers: Handlers = {
+    status: () => undefined,
+    begin: (request) => this.#begin(request),
+    piece: ({ jobId, ...cursor }, bytes) =>
+      this.#holds(jobId) ? this.#staging?.take({ ...cursor, bytes }) : undefined,
+    commit: (request) => this.#commit(request),
+    discard: ({ jobId }) => (this.#holds(jobId) && this.state.kind === "waiting" ? this.#discard() : undefined),
+  };
+
+  /** A request that does not fit the member's state does nothing. The status shows why. */
+  async #answer(method: string, payload: Buffer): Promise<Buffer> {
+    if (!Object.hasOwn(this.#handlers, method)) throw new BackupError("refused", `no such method: ${method}`);
+    await this.#serially(async () => this.#handlers[method as keyof Requests](...decodeMessage<never>(payload)));
+    await this.#staging?.settled();
+    const roomBytes = (await this.#options.installer.freeBytes()) + (await sizeOfFolder(this.#copyDir));
+    const { headway, wanted, failure } = this.#staging ?? {};
+    return encodeMessage({
+      ...this.state,
+      ...this.#receipt,
+      roomBytes,
+      headway,
+      wanted,
+      failure,
+    } satisfies MemberStatus);
+  }
+
+  #holds(jobId: string): boolean {
+    return this.#receipt?.job.id === jobId;
+  }
+
+  async #begin({ job, ...source }: Requests["begin"]): Promise<void> {
+    if (this.state.kind !== "waiting") return;
+    if (!this.#holds(job.id)) await this.#discard();
+    if (this.#receipt?.staged || this.#staging?.headway) return;
+    const dir = this.#copyDir;
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    await syncPath(dirname(this.#options.dir));
+    await this.#record({ job });
+    this.#keepTidy();
+    this.#staging = new Staging(source, async (context, history) => {
+      try {
+        const copy = await this.#options.installer.stage({ ...context, job, dir }, history);
+        await this.#record({ job, staged: { copy, atMs: Date.now() } });
+      } catch (error) {
+        if (!context.signal.aborted) await remove(dir);
+        throw error;
+      }
+    });
+  }
+
+  async #commit({ jobId, members }: Requests["commit"]): Promise<void> {
+    const { job, staged } = this.#receipt ?? {};
+    if (job?.id !== jobId || !staged || this.state.kind !== "waiting") return;
+    await this.#options.installer.commit({ job, dir: this.#copyDir, copy: staged.copy, members });
+  }
+
+  async #record(receipt: Receipt): Promise<void> {
+    await replaceFile(join(this.#options.dir, RECEIPT_FILE), checkedJson(receipt));
+    this.#receipt = receipt;
+  }
+
+  async #discard(): Promise<void> {
+    clearInterval(this.#tidyTimer);
+    await this.#staging?.stop();
+    [this.#staging, this.#receipt] = [undefined, undefined];
+    // The receipt goes first, so that it never vouches for half a copy.
+    await remove(join(this.#options.dir, RECEIPT_FILE));
+    await remove(this.#options.dir);
+  }
+
+  /** A restore that was given up must not keep its room, or be committed after a later loss. */
+  #keepTidy(): void {
+    const tidy = async (): Promise<void> => {
+      const { kind } = this.state;
+      if (kind === "occupied") await this.#discard();
+      if (kind !== "installed") return;
+      await remove(this.#copyDir);
+      clearInterval(this.#tidyTimer);
+    };
+    clearInterval(this.#tidyTimer);
+    // What can't be deleted now is deleted at the next start.
+    this.#tidyTimer = setInterval(() => this.#serially(tidy).catch(() => undefined), TIDY_EVERY_MS).unref();
+  }
+}
+
+const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+
+/** Files come and go meanwhile. */
+async function sizeOfFolder(dir: string): Promise<number> {
+  const names = await readdir(dir, { recursive: true }).catch(() => []);
+  const files = await Promise.all(names.map((name) => lstat(join(dir, name)).catch(() => undefined)));
+  return files.reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
+}
