@@ -1,4 +1,5 @@
 /** Reads metrics of pods through the API server, which can reach them on every cluster. */
+import { formatBytes } from "@coracle/backup";
 import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -11,6 +12,8 @@ export interface MetricsRule {
   readonly warnings?: readonly { readonly when: Values; readonly text: string }[];
   /** By metric: a warning for each of its samples, in which `{name}` stands for the value of that label. */
   readonly sampleWarnings?: Readonly<Record<string, string>>;
+  /** The metric that says by how many bytes a pod's volume must grow before its data could be restored over itself. */
+  readonly restoreShortfall?: string;
 }
 
 export type Values = Readonly<Record<string, number>>;
@@ -52,11 +55,12 @@ function valuesByPod(samples: readonly PodSample[], about?: string): ReadonlyMap
 }
 
 export async function metricWarningsOf(
-  { metricsPort, warnings = [], sampleWarnings = {} }: MetricsRule,
+  { metricsPort, warnings = [], sampleWarnings = {}, restoreShortfall }: MetricsRule,
   pods: readonly Pod[],
   kube: KubeClient,
 ): Promise<string[]> {
   const names = [...warnings.flatMap(({ when }) => Object.keys(when)), ...Object.keys(sampleWarnings)];
+  if (restoreShortfall) names.push(restoreShortfall);
   if (names.length === 0) return [];
   const samples = await scrape(metricsPort, names, pods, kube);
   const ofPods = [...valuesByPod(samples)].flatMap(([pod, values]) =>
@@ -67,8 +71,13 @@ export async function metricWarningsOf(
   const ofSamples = samples.flatMap(
     ({ metric, labels }) => sampleWarnings[metric]?.replace(/\{(\w+)\}/g, (_, name) => labels[name] ?? "") ?? [],
   );
-  return [...ofPods, ...new Set(ofSamples)];
+  const shortfalls = samples.filter(({ metric, value }) => metric === restoreShortfall && value > 0);
+  return [...ofPods, ...new Set(ofSamples), ...(shortfalls.length > 0 ? [shortfallWarning(shortfalls)] : [])];
 }
+
+const shortfallWarning = (samples: readonly PodSample[]): string =>
+  "This store could not be restored in place, which needs room for the old and the new data. " +
+  `Enlarge the volume of ${samples.map(({ pod }) => pod).join(", ")} by at least ${formatBytes(Math.max(...samples.map(({ value }) => value)))}.`;
 
 /** A GET through the API server's proxy. JSON is parsed. */
 export function getFromPod(kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> {

@@ -1,5 +1,6 @@
 /** Asks a server for its role, and how far its log has come. */
 import type { LogStatus } from "@coracle/lease-log";
+import type { DiskRoom } from "../store/disk-guard.ts";
 import { callOnce, formatReply, type Target } from "./client.ts";
 
 /**
@@ -10,6 +11,8 @@ export type MemberStatus = Omit<LogStatus, "staleMs"> & {
   readonly keys: number;
   /** What the data takes in its file and in memory; a backup is smaller. Absent before 0.3.0. */
   readonly usedBytes?: number;
+  /** For a restore (server/restore-room.ts). Absent before 0.4.0. */
+  readonly room?: DiskRoom & { readonly liveBytes: number };
   readonly isImporting?: true;
   readonly pid: number;
   readonly staleMs: number | null;

@@ -4,6 +4,7 @@ import type { LogMetrics, LogStatus } from "@coracle/lease-log";
 import { type HealthServer, registerSlowMemberMetric } from "@coracle/pod";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { writesBlocked } from "../server/backend.ts";
+import { restoreShortfallOf } from "../server/restore-room.ts";
 import { aheadMs } from "../server/rewind.ts";
 import { isCompactionWorthwhile, usedBytesOf } from "../store/pages.ts";
 import type { Replica } from "./running-replica.ts";
@@ -58,6 +59,11 @@ const GAUGES: readonly (readonly [string, string, (replica: Replica) => number])
     ({ gate }) => (gate?.certificate.problem === undefined ? 0 : 1),
   ],
   ["kvstore_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes],
+  [
+    "kvstore_restore_shortfall_bytes",
+    "By how much the volume must grow before the data could be restored in place",
+    restoreShortfallOf,
+  ],
   ["kvstore_data_file_used_bytes", "Pages of the data file that hold data", ({ store }) => usedBytesOf(store.use)],
   [
     "kvstore_data_file_free_bytes",

@@ -19,7 +19,7 @@ export interface Backend {
   > &
     Partial<Pick<MemberLog, "dataId" | "readCommitted" | "forwarding">>;
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
-  readonly disk: Pick<DiskGuard, "refusal" | "freeBytes">;
+  readonly disk: Pick<DiskGuard, "refusal" | "freeBytes"> & Partial<Pick<DiskGuard, "room">>;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
   /** Whether this new store still waits for its backup; see first-load.ts. */

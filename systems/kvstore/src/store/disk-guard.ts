@@ -20,7 +20,14 @@ export interface DiskUse {
   readonly logBytes: number;
 }
 
+export interface DiskRoom {
+  /** How much more data fits before writes are refused. Negative once the reserve is in use. */
+  readonly availableBytes: number;
+  readonly volumeBytes: number;
+}
+
 export interface DiskGuard {
+  readonly room: DiskRoom;
   /** Free bytes on the disk at the last check. */
   readonly freeBytes: number;
   /** Whether so little is free that the log must be kept short. */
@@ -96,6 +103,9 @@ export function createDiskGuard(
     isRefused(neededBytes) ? refusalText(Math.min(roomIn(sample), sample.space.freeBytes), reserve()) : undefined;
   const isLow = (): boolean => freeAfterFlush(sample) < reserve() / 2 && sample.use.logBytes > SHORT_LOG_BYTES;
   return {
+    get room() {
+      return { availableBytes: roomIn(sample) - reserve(), volumeBytes: sample.space.totalBytes };
+    },
     get freeBytes() {
       return sample.space.freeBytes;
     },
@@ -127,6 +137,10 @@ export function createDiskGuard(
     },
   };
 }
+
+/** By how much the volume must grow to take more data; 0 if that fits. The reserve may grow with it. */
+export const shortfallOf = ({ availableBytes }: DiskRoom, neededBytes: number): number =>
+  Math.max(0, Math.ceil((neededBytes - availableBytes) / (1 - RESERVE_SHARE)));
 
 const NO_REFUSALS = { all: undefined, freesSpace: undefined };
 

@@ -29,7 +29,7 @@ import { type LmdbTables, renew, tablesOf } from "./lmdb-table.ts";
 import { LmdbWriter } from "./lmdb-writer.ts";
 import { readHasCollections, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
 import { type Query, runOperation } from "./operations.ts";
-import type { FileUse } from "./pages.ts";
+import { bytesOfTables, type FileUse } from "./pages.ts";
 import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
 import { checkResumable, clearInterruptedRestore, installSnapshot } from "./restore.ts";
@@ -274,6 +274,12 @@ export class LmdbStore implements Store {
 
   get use(): FileUse & Pick<DiskUse, "pendingBytes"> {
     return { ...this.#tables[0].use, pendingBytes: this.#writeBehind.pendingBytes };
+  }
+
+  get stagingBytes(): number {
+    const tableSet = otherTableSet(this.#stagedRestore.state.live);
+    const { [tableSet]: keys, [partsOf(tableSet)]: parts } = this.#lmdb.tables;
+    return bytesOfTables([keys.data, keys.expiries, parts.data, parts.expiries]);
   }
 
   get staged(): PendingRestore | undefined {

@@ -43,6 +43,10 @@ export function meanRowBytesOf(table: Pick<Database, "getStats">): number {
   return (pagesOf(stats) * stats.pageSize) / Math.max(1, stats.entryCount);
 }
 
+/** The bytes of the file that these tables take. */
+export const bytesOfTables = (tables: readonly Pick<Database, "getStats">[]): number =>
+  tables.map((table) => table.getStats() as FileStats).reduce((sum, stats) => sum + pagesOf(stats) * stats.pageSize, 0);
+
 export interface TreePages {
   readonly branches: number;
   readonly leaves: number;

@@ -99,6 +99,8 @@ export interface Store extends StateMachine {
   readonly maxOperations: number;
   /** How much the data file can take before it grows, and how many bytes of changes are not in it yet. */
   readonly use: FileUse & Pick<DiskUse, "pendingBytes">;
+  /** The bytes of the data file that hold an upload, or what a restore has replaced. The next restore reuses them. */
+  readonly stagingBytes: number;
   /** The new content that a client has sent so far to replace the store's (staged-restore.ts). */
   readonly staged: PendingRestore | undefined;
   /** Like `snapshot`, but with the data alone. Rejects with `busy` during an import. */

@@ -9,6 +9,7 @@ import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";
 import { splitAddress } from "../info/replication.ts";
 import { infoText, lastSaveSeconds } from "../info.ts";
+import { restoreRoomOf } from "../restore-room.ts";
 import { type SessionCommand, sessionCommand } from "../session/command.ts";
 import { LOADING } from "../session/read-access.ts";
 import { onRoleAsked } from "../session/redirects.ts";
@@ -83,6 +84,7 @@ const statusJson = ({ server }: Session): Reply =>
     isImporting: server.backend.store.isImporting || undefined,
     keys: server.backend.store.count().size,
     usedBytes: usedBytesOf(server.backend.store.use) + server.backend.store.use.pendingBytes,
+    room: restoreRoomOf(server.backend),
     pid: process.pid,
   });
 

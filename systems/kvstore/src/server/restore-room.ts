@@ -1,0 +1,23 @@
+/** The room that a member has for a restore, which holds the old and the new keys at once. */
+import { type DiskRoom, shortfallOf } from "../store/disk-guard.ts";
+import { usedBytesOf } from "../store/pages.ts";
+import type { Backend } from "./backend.ts";
+
+export interface RestoreRoom extends DiskRoom {
+  /** What the present keys take in the data file. */
+  readonly liveBytes: number;
+}
+
+type Member = Pick<Backend, "disk" | "store">;
+
+export function restoreRoomOf({ disk, store }: Member): RestoreRoom {
+  const { availableBytes = disk.freeBytes, volumeBytes = disk.freeBytes } = disk.room ?? {};
+  const { stagingBytes, use } = store;
+  return { availableBytes: availableBytes + stagingBytes, volumeBytes, liveBytes: usedBytesOf(use) - stagingBytes };
+}
+
+/** For a backup of the present keys. It errs on the safe side, since a restore fills its pages better than clients do. */
+export function restoreShortfallOf(member: Member): number {
+  const room = restoreRoomOf(member);
+  return shortfallOf(room, room.liveBytes);
+}
