@@ -15,6 +15,8 @@ const PROGRAMS = {
   blockchain: "systems/blockchain/bin/blockchain.js",
   mezod: "systems/mezo/bin/mezod.js",
   "mojave-sequencer": "systems/mojave/bin/mojave-sequencer.js",
+  "mojave-prover": "systems/mojave/bin/mojave-prover.js",
+  coracle: "packages/cli/bin/coracle.js",
 } as const;
 
 const NOTES_FILE = "notes.json";

@@ -7,7 +7,9 @@ import { isSince } from "./releases.ts";
 import type { Content, Sample } from "./sample.ts";
 import { archiveOf } from "./samples/archive.ts";
 import { blockchain, prunedBlockchain } from "./samples/blockchain.ts";
+import { mezoBridge, mojaveBridge } from "./samples/bridges.ts";
 import { cluster } from "./samples/cluster.ts";
+import { chainArchive, shardedKvstore } from "./samples/installation.ts";
 import { archivedKvstore, crashedKvstore, restoredKvstore } from "./samples/kvstore.ts";
 import { mezo } from "./samples/mezo.ts";
 import { mojave } from "./samples/mojave.ts";
@@ -25,12 +27,16 @@ const SAMPLES: Readonly<Record<string, Sample>> = {
   "kvstore-format-8": { ...only("0.1.0"), ...crashedKvstore("databases") },
   "kvstore-format-9": { ...only("0.1.0"), ...restoredKvstore("databases") },
   "kvstore-archive": { since: "0.2.0", ...archiveOf(archivedKvstore) },
+  "kvstore-shards": { since: "0.3.0", ...shardedKvstore },
   whitewater: { since: "preview-1", ...whitewater },
   "whitewater-archive": { since: "0.2.0", ...archiveOf(archivedWhitewater) },
   blockchain: { since: "preview-1", ...blockchain },
   "blockchain-pruned": { since: "0.1.0", ...prunedBlockchain },
+  "blockchain-archive": { since: "0.3.0", ...chainArchive },
   mezo: { since: "preview-2", ...mezo },
+  "mezo-bridge": { since: "0.3.0", ...mezoBridge },
   mojave: { since: "preview-2", ...mojave },
+  "mojave-bridge": { since: "0.3.0", ...mojaveBridge },
   cluster: { since: "preview-1", ...cluster },
 };
 

@@ -6,7 +6,7 @@ import type { Content, Sample } from "../sample.ts";
 import type { Env, Site } from "../site.ts";
 
 /** The example of BIP 173. */
-const STRANGER = "bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080";
+export const STRANGER = "bcrt1qw508d6qejxtdg4y5r3zarvary0c5xw7kygt080";
 const WATCHING = "watching";
 
 interface Notes {
@@ -14,9 +14,9 @@ interface Notes {
   readonly payment: string;
 }
 
-async function startNode(site: Site, settings: Env = {}) {
+export async function startNode(site: Site, settings: Env = {}, network = "regtest") {
   const [port, peerPort, healthPort] = (await freePorts(3)) as [number, number, number];
-  const server = site.start(["blockchain", "node", "--network", "regtest", "--node-is-miner"], {
+  const server = site.start(["blockchain", "node", "--network", network, "--node-is-miner"], {
     NODE_ADDR: `127.0.0.1:${peerPort}`,
     HEALTH_PORT: healthPort,
     RPC_PORT: port,

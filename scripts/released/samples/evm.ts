@@ -29,7 +29,13 @@ interface Receipt {
   readonly logs: readonly unknown[];
 }
 
-async function transact(rpc: Rpc, key: string, to: string | undefined, value = 0n, data = "0x"): Promise<Receipt> {
+export async function transact(
+  rpc: Rpc,
+  key: string,
+  to: string | undefined,
+  value = 0n,
+  data = "0x",
+): Promise<Receipt> {
   const fee = 2n * BigInt(await rpc<string>("eth_gasPrice")) + 1_000_000_000n;
   const { encoded } = signTransaction(
     {

@@ -9,7 +9,7 @@ import type { Sample } from "../sample.ts";
 import type { Site } from "../site.ts";
 import { type EvmNotes, fillChain, readChainAndGoOn } from "./evm.ts";
 
-const HOME = "validator";
+export const HOME = "validator";
 
 /** Changes settings by their dotted names, and keeps all others that the release has written. */
 async function configure(file: string, settings: Readonly<Record<string, string>>): Promise<void> {
@@ -22,14 +22,20 @@ async function configure(file: string, settings: Readonly<Record<string, string>
   await writeFile(file, stringify(tables));
 }
 
-async function startValidator(site: Site) {
+export async function initValidator(site: Site): Promise<void> {
+  await site.run(["mezod", "testnet", "init-files", "--v", 1, "--output-dir", "testnet"]);
+  await rename(site.path("testnet/mezo-node-0"), site.path(HOME));
+  await rm(site.path("testnet"), { recursive: true });
+}
+
+export async function startValidator(site: Site, sidecar?: string) {
   const freeAddress = async () => `127.0.0.1:${await freePort()}`;
   const address = await freeAddress();
   await configure(site.path(HOME, "config/app.toml"), {
     "json-rpc.address": address,
     "json-rpc.ws-address": await freeAddress(),
     "json-rpc.metrics-address": await freeAddress(),
-    "ethereum-sidecar.client.server-address": `127.0.0.1:${await site.absentService()}`,
+    "ethereum-sidecar.client.server-address": sidecar ?? `127.0.0.1:${await site.absentService()}`,
   });
   await configure(site.path(HOME, "config/config.toml"), {
     "rpc.laddr": `tcp://${await freeAddress()}`,
@@ -44,7 +50,7 @@ async function startValidator(site: Site) {
   return { rpc, stop: server.stop };
 }
 
-async function keyOfValidator(site: Site): Promise<string> {
+export async function keyOfValidator(site: Site): Promise<string> {
   const seed = await mnemonicToSeed((await readFile(site.path(HOME, "mnemonic.txt"), "utf8")).trim());
   return `0x${Buffer.from(HDKey.fromMasterSeed(seed).derive("m/44'/60'/0'/0/0").privateKey!).toString("hex")}`;
 }
@@ -52,9 +58,7 @@ async function keyOfValidator(site: Site): Promise<string> {
 /** The only validator of a chain, which was killed, and its backup. */
 export const mezo: Pick<Sample, "write" | "read"> = {
   async write(site) {
-    await site.run(["mezod", "testnet", "init-files", "--v", 1, "--output-dir", "testnet"]);
-    await rename(site.path("testnet/mezo-node-0"), site.path(HOME));
-    await rm(site.path("testnet"), { recursive: true });
+    await initValidator(site);
     const { rpc, stop } = await startValidator(site);
     await site.writeNotes(await fillChain(rpc, await keyOfValidator(site)));
     await writeFile(site.path("backup"), await site.run(["mezod", "backup", "--home", HOME]));

@@ -3,20 +3,23 @@ import { readFile, writeFile } from "node:fs/promises";
 import { freePort } from "@coracle/testing";
 import { jsonRpc } from "../json-rpc.ts";
 import type { Sample } from "../sample.ts";
-import type { Site } from "../site.ts";
+import type { Env, Site } from "../site.ts";
 import { accountOf, type EvmNotes, fillChain, readChainAndGoOn } from "./evm.ts";
 
-const TEST_KEY = `0x${"42".repeat(32)}`;
+export const TEST_KEY = `0x${"42".repeat(32)}`;
 
-async function startSequencer(site: Site, dir: string) {
+export async function startSequencer(site: Site, dir: string, env: Env = {}) {
   const port = await freePort();
-  const server = site.start([
-    "mojave-sequencer",
-    ...["--no-daemon", "--datadir", dir, "--batch_time", 1000],
-    ...["--http.port", port, "--p2p.port", await freePort()],
-    ...["--replication.port", await freePort(), "--health.port", await freePort()],
-    ...["--prover.address", `http://127.0.0.1:${await site.absentService()}`],
-  ]);
+  const server = site.start(
+    [
+      "mojave-sequencer",
+      ...["--no-daemon", "--datadir", dir, "--batch_time", 1000],
+      ...["--http.port", port, "--p2p.port", await freePort()],
+      ...["--replication.port", await freePort(), "--health.port", await freePort()],
+      ...["--prover.address", env.PROVER_ADDRESS ?? `http://127.0.0.1:${await site.absentService()}`],
+    ],
+    env,
+  );
   const rpc = jsonRpc(`http://127.0.0.1:${port}`);
   // Only a sequencer that has replayed its log and leads makes a block.
   let firstHeight: number | undefined;
