@@ -46,6 +46,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
   "kvstore-commits": { needs: ["valkey-server"] },
+  recovery: { needs: ["kubectl", "valkey-server", "kvrocks"] },
   "kvstore-writes": { needs: ["redis-benchmark"] },
   "whitewater-put": { needs: ["etcd"] },
   "kvstore-large": { needs: ["kvrocks"] },

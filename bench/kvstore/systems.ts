@@ -10,8 +10,8 @@ import { findProgram, forkProcess, nextMessage } from "../harness/processes.ts";
 import { callRedis, DURABLE, type Settings, startRedis, startServer } from "../parts/redis.ts";
 
 export const HOST = "127.0.0.1";
-const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
-const KVROCKS = findProgram("kvrocks", "KVROCKS") ?? "kvrocks";
+export const VALKEY = findProgram("valkey-server", "VALKEY") ?? "valkey-server";
+export const KVROCKS = findProgram("kvrocks", "KVROCKS") ?? "kvrocks";
 /** What a pod gets with this memory limit. */
 export const heapFlagFor = (limitMib: number): string => `--max-old-space-size=${limitMib / 2}`;
 /** For the manifest's limit. */
