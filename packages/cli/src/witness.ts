@@ -1,5 +1,5 @@
 /** What `coracle status` says about members whose disks are older than their witness says, or empty. */
-import { type MissingData, WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
+import { type MissingData, parseWitnessReport, WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { BackupStatus } from "./backups/status.ts";
 import type { DataPod } from "./data-pods.ts";
@@ -24,10 +24,8 @@ export interface DataLoss {
 /** Leaves out the members that don't answer, and those of systems or releases without a witness. */
 export async function witnessesOf(kube: KubeClient, pods: readonly DataPod[]): Promise<MemberWitness[]> {
   const answers = pods.map(async ({ pod, port }) => {
-    const answer = (await getFromPod(kube, pod, port, WITNESS_PATH).catch(() => undefined)) as
-      | WitnessReport
-      | undefined;
-    return Array.isArray(answer?.missing) ? [{ ...answer, member: nameOf(pod) }] : [];
+    const report = parseWitnessReport(await getFromPod(kube, pod, port, WITNESS_PATH).catch(() => undefined));
+    return report ? [{ ...report, member: nameOf(pod) }] : [];
   });
   return (await Promise.all(answers)).flat();
 }

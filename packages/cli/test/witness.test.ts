@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dataLossLines, dataLossOf, reportedLossOf } from "../src/witness.ts";
+import { dataLossLines, dataLossOf, reportedLossOf, witnessesOf, witnessReason } from "../src/witness.ts";
 
 const commands = { restore: "coracle restore blockchain", kubectl: "kubectl -n shop" };
 const chain = { record: "store", reason: "", isOnlyCopy: false, consent: "a/store=1" };
@@ -57,4 +57,38 @@ test("if one member has old data, accepting the loss goes on with that", () => {
     restore: "coracle restore blockchain",
     accept: "kubectl -n shop annotate --overwrite lease lease-0 without=a",
   });
+});
+
+const consent = "accept-loss.coracle.dev/store=3f9c";
+const ask = (answer) => witnessesOf({ raw: async () => answer }, [{ pod: { metadata: { name: "miner-0" } }, port: 1 }]);
+const offerFor = async (answer) => dataLossOf(await ask(answer), false, commands)?.accept;
+
+test.each([consent, "coracle.dev/in-sync- coracle.dev/in-sync-without=kv-0,kv-1"])(
+  "offers the consent %s",
+  async (consent) => {
+    expect(await offerFor({ configMap: "witness", missing: [{ ...chain, consent }] })).toBe(
+      `kubectl -n shop annotate --overwrite configmap witness ${consent}`,
+    );
+  },
+);
+
+test.each(["; echo foreign", "$(id)", "`id`", "\nid", " --server=other", " other.example/key=1", "'", "\u001b[2K"])(
+  "offers no command if a pod appends %j to one of its parts",
+  async (text) => {
+    const missing = [{ ...chain, consent }];
+    for (const answer of [
+      { configMap: "witness", missing: [{ ...chain, consent: consent + text }] },
+      { configMap: `witness${text}`, missing },
+      { lease: `lease${text}`, shard: 0, missing },
+      { lease: "lease", shard: `0${text}`, missing },
+    ]) {
+      expect(await offerFor(answer)).toBeUndefined();
+      expect(witnessReason(await ask(answer), "miner-0")).toMatch(/^serves nobody: .*malformed$/);
+    }
+  },
+);
+
+test("a pod's phrases lose their control characters", async () => {
+  const [report] = await ask({ problem: "a\r\nb", missing: [{ reason: "c\u001b[2K\u202ed" }, null] });
+  expect([report.problem, report.missing[0].reason]).toEqual(["a b", "c [2K d"]);
 });

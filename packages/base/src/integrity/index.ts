@@ -23,4 +23,10 @@ export {
 } from "./report.ts";
 export { type DigestVerdict, judgeDigests, type MemberDigest } from "./verdict.ts";
 export { type VerifyOptions, type VerifyTarget, verifyMembers } from "./verify.ts";
-export { type MissingData, WITNESS_PATH, type WitnessReport } from "./witness-report.ts";
+export {
+  isWellFormedConsent,
+  type MissingData,
+  parseWitnessReport,
+  WITNESS_PATH,
+  type WitnessReport,
+} from "./witness-report.ts";

@@ -23,3 +23,48 @@ export interface WitnessReport {
   /** Why the ConfigMap could not be read or written at the last attempt. */
   readonly problem?: string | undefined;
 }
+
+const OBJECT_NAME = /^[a-z\d][a-z\d.-]{0,252}$/;
+const OWN_ANNOTATION = /^(?:[a-z][a-z-]*\.)?coracle\.dev\/[\w.-]+(?:-|=[\w.,-]*)$/;
+const MALFORMED = "no command is offered, since the witness or this member's report is malformed";
+
+/**
+ * Whether the words only set or remove our own annotations. Any member may write the witness, and an administrator
+ * pastes these words. Quoting them would not be enough: kubectl takes a quoted `--server=...` for a flag too.
+ */
+export const isWellFormedConsent = (consent: unknown): boolean =>
+  typeof consent === "string" && consent.split(" ").every((word) => OWN_ANNOTATION.test(word));
+
+const isNameOrAbsent = (name: unknown): boolean =>
+  name === undefined || (typeof name === "string" && OBJECT_NAME.test(name));
+
+/** Reads a pod's answer. In the result, names and consents are safe in a command, and phrases on a terminal. */
+export function parseWitnessReport(answer: unknown): WitnessReport | undefined {
+  const { configMap, lease, shard, missing, problem } = Object(answer) as WitnessReport;
+  if (!Array.isArray(missing)) return undefined;
+  const isNamed =
+    [configMap, lease].every(isNameOrAbsent) && (shard === undefined || (Number.isSafeInteger(shard) && shard >= 0));
+  return {
+    ...(isNamed && { configMap, lease, shard }),
+    problem: problem === undefined ? undefined : phraseOf(problem),
+    missing: missing.map((each) => parseMissing(Object(each), isNamed)),
+  };
+}
+
+function parseMissing(
+  { record, reason, isOnlyCopy, consent, needsRestart }: MissingData,
+  isNamed: boolean,
+): MissingData {
+  const isUsable = consent === undefined || (isNamed && isWellFormedConsent(consent));
+  return {
+    record: phraseOf(record),
+    reason: isUsable ? phraseOf(reason) : `${phraseOf(reason)}; ${MALFORMED}`,
+    isOnlyCopy: isOnlyCopy === true,
+    ...(isUsable && { consent }),
+    ...(needsRestart === true && { needsRestart }),
+  };
+}
+
+/** Control characters could rewrite the screen, or begin a line that looks like our own advice. */
+const phraseOf = (text: unknown): string =>
+  typeof text === "string" ? text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, " ") : "";

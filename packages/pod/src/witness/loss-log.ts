@@ -2,7 +2,7 @@
  * Logs that a member lacks data. Every member that was down for a while does, and soon has it from a peer. So the
  * command that gives the data up is logged only once waiting has not helped.
  */
-import type { MissingData } from "@coracle/base/integrity";
+import { isWellFormedConsent, type MissingData } from "@coracle/base/integrity";
 import type { Logger } from "../logging/types.ts";
 
 /** A peer that serves would have raised the record several times. */
@@ -40,7 +40,9 @@ export class LossLog {
     if (consent === this.#loggedConsent || !(standsStill || isOnlyCopy)) return;
     this.#loggedConsent = consent;
     this.#logger.warn(`no peer brings the missing data; look for it before you accept the loss: ${reason}`, {
-      toAcceptTheLoss: `kubectl annotate --overwrite configmap ${this.#configMap} ${consent}`,
+      toAcceptTheLoss: isWellFormedConsent(consent)
+        ? `kubectl annotate --overwrite configmap ${this.#configMap} ${consent}`
+        : "no command is offered, since the witness is malformed",
     });
   }
 }
