@@ -52,6 +52,17 @@ it("the watchdog aborts a job that hangs, but not a slow one that makes progress
   expect(await slow).toBe(1);
 });
 
+it("the watchdog has another limit for a thread's start", async () => {
+  fakeIntervals();
+  const watchdog = { progress: new Int32Array(1), maxStallMs: 10_000, maxStartMs: 60_000 };
+  for (const seconds of [60, 10]) {
+    const hung = jobThread().call("for (;;);", { watchdog });
+    vi.advanceTimersByTime(60_000);
+    expect(await hung).toMatchObject({ message: `it has made no progress for ${seconds} s` });
+    Atomics.add(watchdog.progress, 0, 1);
+  }
+});
+
 it("a job thread reports why a job failed, and runs the next one on a new thread", async () => {
   const thread = jobThread();
   expect(await thread.call("throw new RangeError('too deep')")).toMatchObject({ message: "too deep" });

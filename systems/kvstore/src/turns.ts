@@ -3,6 +3,7 @@
  * after each time slice ("turn"), so that other clients are served.
  */
 import { setImmediate as immediate } from "node:timers/promises";
+import { cpuTime } from "./cpu-time.ts";
 
 /** For results that are nearly always synchronous, where an `await` would cost more than the work. */
 export type MaybePromise<T> = T | Promise<T>;
@@ -14,34 +15,24 @@ export const andThen = <T, U>(value: MaybePromise<T>, next: (value: T) => U): Ma
 export const nextTurn = (): Promise<void> => immediate().then(() => immediate());
 
 const TURN_MS = 20;
-/** Reading the CPU time takes a system call, so it is skipped for shorter work. */
-const UNMEASURED_MS = 2;
 
-/** A time slice, measured in CPU time. With wall-clock time, a busy machine would split short work too. */
+/** A time slice, measured in this thread's CPU time. With wall-clock time, a busy machine would split short work too. */
 export class Turn {
-  readonly #lengthMs: number;
-  #checkAt: number;
-  #usage: NodeJS.CpuUsage | undefined;
+  readonly #clock: { now(): number };
+  readonly #endsAt: number;
 
-  /** The turn has `lengthMs` of CPU time after the first `unmeasuredMs` of wall-clock time. */
-  constructor(lengthMs = TURN_MS, unmeasuredMs = UNMEASURED_MS) {
-    this.#lengthMs = lengthMs;
-    this.#checkAt = performance.now() + unmeasuredMs;
+  constructor(lengthMs = TURN_MS, clock = cpuTime) {
+    this.#clock = clock;
+    this.#endsAt = clock.now() + lengthMs;
   }
 
-  /** A wall-clock turn, for work that loses nothing by yielding early. It counts from its very first step. */
+  /** A wall-clock turn, for work that loses nothing by yielding early. */
   static byClock(lengthMs = TURN_MS): Turn {
-    return new Turn(0, lengthMs);
+    return new Turn(lengthMs, performance);
   }
 
   isOver(): boolean {
-    const now = performance.now();
-    if (now < this.#checkAt) return false;
-    this.#usage ??= process.cpuUsage();
-    const { user, system } = process.cpuUsage(this.#usage);
-    const leftMs = this.#lengthMs - (user + system) / 1000;
-    this.#checkAt = now + leftMs;
-    return leftMs <= 0;
+    return this.#clock.now() >= this.#endsAt;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Commands that take far longer than their estimate and their steps say must not hold the serving thread. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { cpuTime } from "../src/cpu-time.ts";
 import { LayeredKeyspace } from "../src/store/layered-keyspace.ts";
 import { send, type Words } from "./support/conversation.ts";
 import { redisClient, sharedSolo } from "./support/fixtures.ts";
@@ -14,12 +15,9 @@ let addedMs = 0;
 
 beforeEach(async () => {
   await run(["hset", "h", "n", "0"]);
-  const [now, cpuUsage, { get }] = [performance.now.bind(performance), process.cpuUsage, LayeredKeyspace.prototype];
+  const [now, cpuNow, { get }] = [performance.now.bind(performance), cpuTime.now, LayeredKeyspace.prototype];
   vi.spyOn(performance, "now").mockImplementation(() => now() + addedMs);
-  vi.spyOn(process, "cpuUsage").mockImplementation((since) => {
-    const { user, system } = cpuUsage();
-    return { user: user + 1000 * addedMs - (since?.user ?? 0), system: system - (since?.system ?? 0) };
-  });
+  vi.spyOn(cpuTime, "now").mockImplementation(() => cpuNow(now()) + addedMs);
   vi.spyOn(LayeredKeyspace.prototype, "get").mockImplementation(function (this: LayeredKeyspace, ...args) {
     addedMs++;
     return get.apply(this, args);

@@ -1,5 +1,6 @@
 /** Work that lets other clients be served in between. Most tests end every turn at once, so that no time matters. */
 import { afterEach, expect, it, vi } from "vitest";
+import { cpuTime } from "../src/cpu-time.ts";
 import { User } from "../src/server/acl/user.ts";
 import { LongReads } from "../src/server/reads/long-reads.ts";
 import { ScriptCache } from "../src/server/scripts/cache.ts";
@@ -32,11 +33,11 @@ function watchMessages(): string[] {
 }
 
 it("mapInTurns finishes synchronously unless it uses up its slice of CPU time", async () => {
-  const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
+  const usage = vi.spyOn(cpuTime, "now").mockReturnValue(0);
   let now = 0;
   vi.spyOn(performance, "now").mockImplementation(() => (now += 1000));
   expect(mapInTurns([1, 2, 3], (n) => 2 * n)).toEqual([2, 4, 6]);
-  usage.mockReturnValue({ user: 1_000_000, system: 0 });
+  usage.mockImplementation(() => 1000 * usage.mock.calls.length);
   await expect(mapInTurns([1, 2, 3], (n) => 2 * n)).resolves.toEqual([2, 4, 6]);
 });
 
@@ -219,10 +220,10 @@ it.each([
 ])("%s moves to a worker thread once it exceeds its CPU time, even below the step limit", async (line, spy) => {
   await sendLines(`sadd members ${Array.from({ length: 2500 }, (_, i) => `m${i}`).join(" ")}`);
   const attempt = spy();
-  const usage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
+  const usage = vi.spyOn(cpuTime, "now").mockReturnValue(0);
   expect(await sendLines(line)).toEqual([":2500"]);
   expect(attempt).not.toHaveBeenCalled();
-  usage.mockReturnValue({ user: 1_000_000, system: 0 });
+  usage.mockImplementation(() => 1000 * usage.mock.calls.length);
   expect(await sendLines(line)).toEqual([":2500"]);
   expect(attempt).toHaveBeenCalledOnce();
 });

@@ -7,6 +7,8 @@ export interface Watchdog {
   /** The thread changes the first number as it works. Without it, `maxStallMs` limits the whole job. */
   readonly progress?: Int32Array;
   readonly maxStallMs: number;
+  /** The limit while that number is still 0, as the thread loads its code. Default: `maxStallMs`. */
+  readonly maxStartMs?: number;
 }
 
 export interface WaitOptions {
@@ -17,14 +19,18 @@ export interface WaitOptions {
 const POLLS_PER_STALL = 10;
 
 /** Counts polls instead of time, so that the thread is not blamed while the whole process is paused. */
-export function watch({ progress, maxStallMs }: Watchdog, fail: (error: ThreadError) => void): NodeJS.Timeout {
+export function watch(
+  { progress, maxStallMs, maxStartMs = maxStallMs }: Watchdog,
+  fail: (error: ThreadError) => void,
+): NodeJS.Timeout {
   const read = (): number => (progress ? Atomics.load(progress, 0) : 0);
   let [lastProgress, idlePolls] = [read(), 0];
   return setInterval(() => {
     const currentProgress = read();
     [lastProgress, idlePolls] = [currentProgress, currentProgress === lastProgress ? idlePolls + 1 : 0];
-    if (idlePolls === POLLS_PER_STALL)
-      fail(new ThreadError("stalled", `it has made no progress for ${maxStallMs / 1000} s`));
+    const limitMs = currentProgress === 0 ? maxStartMs : maxStallMs;
+    if (idlePolls === Math.ceil(POLLS_PER_STALL * (limitMs / maxStallMs)))
+      fail(new ThreadError("stalled", `it has made no progress for ${limitMs / 1000} s`));
   }, maxStallMs / POLLS_PER_STALL);
 }
 

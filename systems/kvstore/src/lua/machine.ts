@@ -1,5 +1,5 @@
 /** The Lua interpreter's state during one script run: the current line, and the remaining time and memory. */
-import { performance } from "node:perf_hooks";
+import { cpuTime } from "../cpu-time.ts";
 import { usedBytes } from "../memory.ts";
 import { JSON_DEFAULTS, type JsonSettings } from "./json-defaults.ts";
 import { LuaError, type Value } from "./values.ts";
@@ -8,8 +8,6 @@ import { LuaError, type Value } from "./values.ts";
 const MAX_DEPTH = 190;
 /** How many steps run between two checks of the time. */
 const STEPS_PER_CHECK = 10_000;
-/** Shorter runs are not measured: asking for the CPU time takes as long as a short script. */
-const UNMEASURED_MS = 1;
 /** The longest string that a script may build. */
 const MAX_STRING_BYTES = 64 * 1024 * 1024;
 
@@ -31,6 +29,9 @@ export class ScriptLimitError extends Error {
   override readonly name = "ScriptLimitError";
 }
 
+/** The time was over after few steps. It may have gone to code that ran for the first time, or to the garbage collector. */
+export class EarlyTimeoutError extends ScriptLimitError {}
+
 export class Machine {
   line = 0;
   readonly name: string;
@@ -45,9 +46,7 @@ export class Machine {
   isCalledByPcall = false;
   json: JsonSettings = JSON_DEFAULTS;
   #deadline = Number.POSITIVE_INFINITY;
-  #timeMs = Number.POSITIVE_INFINITY;
-  /** The CPU time when the measurement began. */
-  #usage: NodeJS.CpuUsage | undefined;
+  #hasFewSteps = true;
   #steps = STEPS_PER_CHECK;
   #interval = STEPS_PER_CHECK;
   /** The memory in use at the first check. */
@@ -60,9 +59,8 @@ export class Machine {
 
   /** Call this before each run of the program. The run ends with ScriptLimitError after `timeMs` of CPU time. */
   start(timeMs: number): void {
-    this.#timeMs = timeMs;
-    this.#usage = undefined;
-    this.#deadline = performance.now() + UNMEASURED_MS;
+    this.#deadline = cpuTime.now() + timeMs;
+    this.#hasFewSteps = true;
     this.#steps = STEPS_PER_CHECK;
     this.#interval = STEPS_PER_CHECK;
     this.#firstBytes = undefined;
@@ -84,6 +82,7 @@ export class Machine {
   step(): void {
     if (--this.#steps > 0) return;
     this.#steps = this.#interval;
+    this.#hasFewSteps = false;
     this.checkMemory(0);
     this.checkDeadline();
   }
@@ -108,13 +107,7 @@ export class Machine {
 
   /** Throws ScriptLimitError if the time is over. */
   checkDeadline(): void {
-    if (performance.now() <= this.#deadline) return;
-    // Only count CPU time: the process may have had to wait for others.
-    this.#usage ??= process.cpuUsage();
-    const { user, system } = process.cpuUsage(this.#usage);
-    const leftMs = this.#timeMs - (user + system) / 1000;
-    if (leftMs <= 0) throw new ScriptLimitError();
-    this.#deadline = performance.now() + leftMs;
+    if (cpuTime.now() > this.#deadline) throw this.#hasFewSteps ? new EarlyTimeoutError() : new ScriptLimitError();
   }
 
   enter(): void {

@@ -97,8 +97,6 @@ export interface ExecutionContext {
   /** A throwaway overlay of the selected database. Changes to it are not kept. */
   readonly space: Keyspace;
   readonly now: number;
-  /** The end of the time slice, on the clock of `performance.now`. */
-  readonly deadline: number;
   /** Runs slow commands on a worker thread. Only set once a script or transaction was restarted as slow. */
   readonly offload?: Offload;
 }

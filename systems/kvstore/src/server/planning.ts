@@ -4,8 +4,9 @@
  * are served, and commands that cost too much are refused. Since no other batch is in flight, nothing can change the
  * data in between.
  */
-import { performance } from "node:perf_hooks";
+
 import type { ReplicatedLog } from "@coracle/lease-log";
+import { cpuTime } from "../cpu-time.ts";
 import { ReplyError } from "../reply.ts";
 import type { DryRun } from "../store/dry-run.ts";
 import { type Operation, operationSize } from "../store/entry.ts";
@@ -13,7 +14,7 @@ import { isTooLarge } from "../store/meter.ts";
 import type { BlockedClients, Plan, PlannedWrite, Proposal, QueuedWrite } from "./proposal.ts";
 
 export const MAX_ENTRY_BYTES = 256 * 1024;
-/** Planning blocks the event loop, so after this time the remaining writes wait for the next batch. */
+/** Planning blocks the event loop, so after this much CPU time the remaining writes wait for the next batch. */
 const PLANNING_MS = 20;
 
 export interface PlanningContext {
@@ -33,7 +34,7 @@ export function planBatch(
   planning: PlanningContext,
 ): { readonly batch: readonly PlannedWrite[]; readonly rest: readonly QueuedWrite[] } {
   const { dryRun, blockedClients, now, maxOperations } = planning;
-  const deadline = performance.now() + PLANNING_MS;
+  const deadline = cpuTime.now() + PLANNING_MS;
   const batch: PlannedWrite[] = [];
   let [operationCount, sizeBytes] = [0, 0];
   for (const [index, item] of waiting.entries()) {
@@ -57,7 +58,7 @@ export function planBatch(
       for (const operation of planned.operations) sizeBytes += operationSize(operation);
     }
     const isFull = sizeBytes >= MAX_ENTRY_BYTES || operationCount >= maxOperations || dryRun.isFull;
-    if (isOverlayInvalid || isFull || ((isPlan || proposal.hasReads) && performance.now() >= deadline))
+    if (isOverlayInvalid || isFull || ((isPlan || proposal.hasReads) && cpuTime.now() >= deadline))
       return { batch, rest: waiting.slice(index + 1) };
   }
   return { batch, rest: [] };

@@ -79,6 +79,7 @@ export class Proposer {
   #queuedBytes = 0;
   #deferredBytes = 0;
   #pendingLong: QueuedLongWrite | undefined;
+  #retried: QueuedWrite | undefined;
   #hasLongWrite = false;
   #batchesInFlight = 0;
   #batchInFlight: readonly PlannedWrite[] = [];
@@ -146,6 +147,11 @@ export class Proposer {
   proposeLong(plan: LongPlan, proposal: Proposal): void {
     this.#pendingLong = { work: plan, proposal };
     this.#schedule();
+  }
+
+  /** Puts a plan that has just failed its dry run before all waiting writes, which may be later ones of its client. */
+  proposeNext(plan: Plan, proposal: Proposal): void {
+    this.#retried = { operations: plan, sizeBytes: PLAN_BYTES, proposal };
   }
 
   refuseWaiting(reason: unknown): void {
@@ -327,6 +333,8 @@ export class Proposer {
     const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
     const { batch, rest } = planBatch(queued, lastToDryRun, planning);
     if (rest.length > 0) this.#requeue(rest);
+    if (this.#retried) this.#requeue([this.#retried]);
+    this.#retried = undefined;
     return [batch, dryRun.peakBytes, record.isUsable ? record : undefined];
   }
 

@@ -8,8 +8,8 @@
  * applied. What an operation has read is free again when the next one begins.
  */
 
+import { cpuTime } from "../cpu-time.ts";
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
-import { Turn } from "../turns.ts";
 import { DryRunRecord } from "./dry-run-record.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
 import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
@@ -25,10 +25,12 @@ export const ENTRY_SHARE = 1 / 16;
 const ENTRY_STEPS = 50_000;
 /** The same in CPU time, since steps are only an estimate. Each replica takes about as long to apply the entry. */
 const ENTRY_MS = 20;
-/** With waits for the disk or a core. If it were lower, a busy machine would pay for many small entries. */
-const ENTRY_WALL_MS = 50;
-/** An entry whose operations took longer is applied on a worker thread. */
+/** With waits for the disk or a core. It only protects heartbeats: a busy machine must not pay for many small entries. */
+const ENTRY_WALL_MS = 250;
+/** An entry whose operations took more CPU time is applied on a worker thread. */
 const LONG_MS = 50;
+/** The same with waits, since the replicas may have to wait for their disks too. */
+const LONG_WALL_MS = 1000;
 /** An operation that touches a few rows for each of so few arguments is never long. */
 const FEW_ARGUMENTS = 8;
 
@@ -42,13 +44,14 @@ export class DryRun implements OperationRunner {
   readonly #store: Pick<Store, "stagedScratch">;
   readonly #limits: WorkLimits;
   readonly #query: Query;
-  readonly #turn = new Turn(ENTRY_MS);
+  readonly #closesAt = performance.now() + ENTRY_WALL_MS;
   #staged: ScratchKeyspace | undefined;
   #record: DryRunRecord | undefined;
   #replyBytes = 0;
   #steps = 0;
-  /** The time that the operations have taken. */
+  /** The CPU time that the operations have taken. */
   #spentMs = 0;
+  #spentWallMs = 0;
   /** What the commands before the present one have cost. */
   #earlierCost = { bytes: 0, steps: 0 };
 
@@ -64,8 +67,8 @@ export class DryRun implements OperationRunner {
   /** Whether the log entry should take no more commands. */
   get isFull(): boolean {
     if (this.space.changedBytes > this.maxChangedBytes) return true;
-    const maxMs = this.#turn.isOver() ? ENTRY_MS : ENTRY_WALL_MS;
-    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS || this.#spentMs > maxMs;
+    if (this.#spentMs > ENTRY_MS || performance.now() > this.#closesAt) return true;
+    return this.#bytes > this.#limits.maxBytes * ENTRY_SHARE || this.#steps > ENTRY_STEPS;
   }
 
   get steps(): number {
@@ -139,7 +142,8 @@ export class DryRun implements OperationRunner {
   /** Whether the operations so far, plus the cost of decoding them again, are too slow for the main thread. */
   areLong({ length }: readonly Operation[]): boolean {
     const { longSteps } = this.#limits;
-    return longSteps !== undefined && (this.#steps + length * ARGUMENT_STEPS > longSteps || this.#spentMs > LONG_MS);
+    const tookLong = this.#spentMs > LONG_MS || this.#spentWallMs > LONG_WALL_MS;
+    return longSteps !== undefined && (this.#steps + length * ARGUMENT_STEPS > longSteps || tookLong);
   }
 
   /** Merges a worker thread's changes into `space`. Throws `too-large` if the command now exceeds a limit. */
@@ -160,6 +164,7 @@ export class DryRun implements OperationRunner {
     const meter = isBoundedByRequest(operation) ? new WorkMeter(NO_LIMITS) : limited;
     const { steps } = meter;
     const startedAt = performance.now();
+    const cpuMsBefore = cpuTime.now(startedAt);
     try {
       this.#record?.started(operation);
       const reply = metered(meter, () => perform(operation));
@@ -168,7 +173,9 @@ export class DryRun implements OperationRunner {
       return reply;
     } finally {
       this.#steps += meter.steps - steps;
-      this.#spentMs += performance.now() - startedAt;
+      const endedAt = performance.now();
+      this.#spentMs += cpuTime.now(endedAt) - cpuMsBefore;
+      this.#spentWallMs += endedAt - startedAt;
       this.peakBytes = Math.max(this.peakBytes, meter.bytes);
     }
   }

@@ -46,7 +46,7 @@ function attemptAll(
   context: ExecutionContext,
   attempt: Attempt,
 ): CommandResult & { readonly reply: readonly Reply[] } {
-  const turn = Turn.byClock(TURN_MS);
+  const turn = new Turn(TURN_MS);
   const replies: Reply[] = [];
   const operations: Operation[] = [];
   let sizeBytes = 0;

@@ -254,7 +254,7 @@ function runFunction(session: Session, args: Args): Reply | Promise<Reply> {
   if (HANDLERS[keyword(args[0])]?.flags?.includes("write")) return runEverywhere(session, run);
   if (!ALLOWED_WHILE_BUSY.has(keyword(args[0]))) return run();
   const now = session.server.backend.store.clockMs();
-  return planFunction(session, args, { space: session.server.backend.store.scratch(now), now, deadline: now }).reply;
+  return planFunction(session, args, { space: session.server.backend.store.scratch(now), now }).reply;
 }
 
 const error = (text: string): ReplyError => new ReplyError(`ERR ${text}`);

@@ -4,7 +4,6 @@
  * its time slice, `planLong` runs it again in a worker thread.
  */
 
-import { performance } from "node:perf_hooks";
 import { latin1 } from "../../buffers.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { ReplyError } from "../../reply.ts";
@@ -44,17 +43,16 @@ export function luaCommand(
   prepare: Prepare,
 ): SessionCommand {
   const plan: PlanCommand = (session, args, context) => {
-    // Compiling does not count. Otherwise a large script's first call would stop all writes until a thread has started.
-    const timeMs = context.deadline - performance.now();
     const prepared = prepare(session, args, context);
     if (prepared instanceof ReplyError) return asCommandResult(prepared);
-    const startedAt = performance.now();
+    const { longScript } = session.server;
     try {
-      return outcomeOf(prepared, prepared.run(timeMs));
+      // Compiling does not count. Otherwise a large script's first call would stop all writes until a thread has started.
+      return outcomeOf(prepared, prepared.run(longScript.timeSliceMs));
     } catch (error) {
       const { name, isFunction } = prepared;
       const words = [Buffer.from(definition.name), ...args];
-      if (error instanceof ScriptLimitError) session.server.longScript.begin({ name, isFunction, words }, startedAt);
+      if (error instanceof ScriptLimitError) longScript.announce({ name, isFunction, words });
       throw error;
     }
   };

@@ -137,8 +137,7 @@ export class PlannedTransaction {
     if (mayYield(session, item)) return andThen(command.run(session, args), asCommandResult);
     if (!command.planLong) return runSessionCommand(session, command, args, context);
     if (this.#needsThreads) return command.planLong(session, args, context);
-    const deadline = performance.now() + session.server.longScript.timeSliceMs;
-    return runSessionCommand(session, command, args, { space: context.space, now: context.now, deadline });
+    return runSessionCommand(session, command, args, { space: context.space, now: context.now });
   }
 
   #combined(outcomes: readonly CommandResult[]): CommandResult {

@@ -10,6 +10,7 @@
  * Once nothing is left to evict, the store `isFull`, and only writes that need no room join.
  */
 
+import { cpuTime } from "../../cpu-time.ts";
 import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
 import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { isBookkeepingKey } from "../../store/metadata.ts";
@@ -239,13 +240,13 @@ export class Evictor {
   /** Undefined if no key was found that may be evicted. */
   #chooseVictims(excessBytes: number): Evictions | undefined {
     const keys = new Map<number, Buffer[]>();
-    const deadline = performance.now() + CHOOSING_MS;
+    const deadline = cpuTime.now() + CHOOSING_MS;
     let [freedBytes, keysBytes, left] = [0, 0, Math.min(MAX_VICTIMS, this.#store.maxOperations)];
     for (const { database, key, sizeBytes } of this.#victims?.take() ?? []) {
       if (!keys.get(database)?.push(key)) keys.set(database, [key]);
       freedBytes += sizeBytes;
       keysBytes += key.length;
-      if (freedBytes >= excessBytes || --left <= 0 || keysBytes > MAX_KEYS_BYTES || performance.now() > deadline) break;
+      if (freedBytes >= excessBytes || --left <= 0 || keysBytes > MAX_KEYS_BYTES || cpuTime.now() > deadline) break;
     }
     const operations = [...keys].map(([database, victims]) => inDatabase(operationOn("remove", victims), database));
     return operations.length === 0 ? undefined : { operations, freedBytes };

@@ -24,7 +24,9 @@ export interface ScriptCall {
 
 interface RunningScript extends ScriptCall {
   readonly startedAt: number;
-  readonly timer: NodeJS.Timeout;
+  /** From when the time until BUSY counts. */
+  busySince?: number;
+  timer?: NodeJS.Timeout;
   /** Whether the timer has fired, which may be a little early by `performance.now`. */
   isOverdue?: boolean;
   thread?: ProgramThread;
@@ -32,7 +34,7 @@ interface RunningScript extends ScriptCall {
   stopReason?: Error;
 }
 
-/** How long a script may run on the main thread, where it blocks clients and replication. */
+/** How much CPU time a script may use on the main thread, where it blocks clients and replication. */
 const TIME_SLICE_MS = 50;
 /** After this time, a script is ended, since no data can change meanwhile. */
 const MAX_MINUTES = 10;
@@ -62,7 +64,8 @@ export class LongScript {
   /** The answer to commands that would have to wait. Undefined if there is no script, or it has not run for long. */
   get refusal(): ReplyError | undefined {
     const running = this.#running;
-    const isBusy = running && (running.isOverdue || performance.now() - running.startedAt >= this.#busyMs);
+    if (running?.busySince === undefined) return undefined;
+    const isBusy = running.isOverdue || performance.now() - running.busySince >= this.#busyMs;
     return isBusy ? busyWith(running) : undefined;
   }
 
@@ -76,19 +79,30 @@ export class LongScript {
     return running && { ...running, durationMs: Math.round(performance.now() - running.startedAt) };
   }
 
-  /** Registers a script that has exceeded its time slice and will be restarted. `run` and `end` must follow. */
+  /** Registers a command that has exceeded its time slice and will be restarted. `end` must follow. */
   begin(call: ScriptCall, startedAt: number): void {
-    const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, this.#busyMs - (performance.now() - startedAt)));
-    const timer = setTimeout(() => this.#stopWaiting(), waitMs).unref();
+    this.announce(call);
+    this.#countFrom(startedAt);
+  }
+
+  /** Like `begin`, for a script. `run` must follow too. The start of its thread does not count towards BUSY. */
+  announce(call: ScriptCall): void {
     this.end();
-    this.#running = { ...call, startedAt, timer };
+    this.#running = { ...call, startedAt: performance.now() };
+  }
+
+  #countFrom(startedAt: number): void {
+    if (!this.#running || this.#running.timer) return;
+    const waitMs = Math.min(MAX_TIMER_MS, Math.max(0, this.#busyMs - (performance.now() - startedAt)));
+    this.#running.busySince = startedAt;
+    this.#running.timer = setTimeout(() => this.#stopWaiting(), waitMs).unref();
   }
 
   /** Runs the program to its end. Rejects if it was ended before. `commandBytes` is what a command may use. */
   async run(job: Job, calls: ThreadHost, commandBytes: number): Promise<Result> {
     this.throwIfKilled();
     const running = this.#running as RunningScript;
-    running.thread = startThread(job, calls, commandBytes);
+    running.thread = startThread(job, calls, commandBytes, () => this.#countFrom(performance.now()));
     const deadline = setTimeout(() => this.stop(killedError(`it took ${MAX_MINUTES} minutes`)), MAX_MINUTES * 60_000);
     try {
       return await running.thread.result;

@@ -46,6 +46,7 @@ function run(): Result {
   return library.run(library.functions.get(job.callee) as LibraryFunction, words);
 }
 
+request({ kind: "started" });
 const result = run();
 // This finds results that are too large for a reply, before they are copied to the other thread.
 const reply = result instanceof ReplyError ? result : toReply(result, host.respVersion);

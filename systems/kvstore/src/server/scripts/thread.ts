@@ -52,6 +52,7 @@ export function incrementAndNotify(counts: Int32Array, index: number): void {
 
 /** What the thread sends. Before its result, it waits for an answer to each message, so messages can't pile up. */
 export type Message =
+  | { readonly kind: "started" }
   | { readonly kind: "call"; readonly words: readonly string[]; readonly respVersion: RespVersion }
   | { readonly kind: "mayCall"; readonly words: readonly string[] }
   | { readonly kind: "log"; readonly level: number; readonly text: string }
@@ -69,7 +70,7 @@ export interface ProgramThread {
 export const killedError = (why: string): KvStoreError =>
   new KvStoreError("ended", `ERR the script was ended, and nothing that it did is kept: ${why}`);
 
-export function startThread(job: Job, host: ThreadHost, commandBytes: number): ProgramThread {
+export function startThread(job: Job, host: ThreadHost, commandBytes: number, onStarted: () => void): ProgramThread {
   const maxBytes = Math.max(MIN_PROGRAM_BYTES, commandBytes);
   const { port1: port, port2 } = new MessageChannel();
   const counts = new Int32Array(new SharedArrayBuffer(8));
@@ -96,7 +97,10 @@ export function startThread(job: Job, host: ThreadHost, commandBytes: number): P
     };
     const handle = (message: Message): void => {
       if ("respVersion" in message) host.respVersion = message.respVersion;
-      if (message.kind === "log") {
+      if (message.kind === "started") {
+        onStarted();
+        answer(undefined);
+      } else if (message.kind === "log") {
         host.log(message.level, message.text);
         answer(undefined);
       } else if (message.kind === "mayCall") answer(host.mayCall(message.words));

@@ -10,6 +10,7 @@
  */
 import { performance } from "node:perf_hooks";
 import { LeaseLogError } from "@coracle/lease-log";
+import { cpuTime } from "../../cpu-time.ts";
 import { KvStoreError } from "../../errors.ts";
 import { OK, QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
@@ -131,7 +132,7 @@ export class MixedPipeline {
   /** Returns whether the read is answered, and there is time for more. */
   #read({ command, args }: Call & { kind: "read" }, space: Keyspace): boolean {
     const { lookups, cursors, workLimits } = this.#session.server;
-    const startedAt = performance.now();
+    const startedAt = cpuTime.now();
     const reply = unlessLong(READ_LIMITS, () =>
       metered(new WorkMeter(workLimits), () =>
         lookups.countIn(space, (counted) => answerRead(command, counted, args, cursors)),
@@ -141,7 +142,7 @@ export class MixedPipeline {
     this.#readBytes += replyBytes(reply);
     if (this.#readBytes > MAX_READ_BYTES) return false;
     this.#readReplies.push(reply);
-    this.#readMs += performance.now() - startedAt;
+    this.#readMs += Math.max(0, cpuTime.now() - startedAt);
     return this.#readMs < MAX_READ_MS;
   }
 

@@ -8,7 +8,7 @@ import { performance } from "node:perf_hooks";
 import type { LeaseLogError } from "@coracle/lease-log";
 import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
-import { ScriptLimitError } from "../../lua/machine.ts";
+import { EarlyTimeoutError, ScriptLimitError } from "../../lua/machine.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { type DecodedOperation, inDatabase, type Operation } from "../../store/entry.ts";
@@ -44,6 +44,12 @@ export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandRe
 const RESTART = new KvStoreError("ended", "ERR the command must start again as a long plan");
 
 /**
+ * How often a script that ran out of time after little work gets another time slice. Each attempt warms its code up,
+ * and all of them together cost less than the start of a thread.
+ */
+const MAX_RETRIES = 3;
+
+/**
  * Runs the plan, and resolves with its reply once its writes are committed. If it returns LONG, or a script exceeds its
  * time slice, `planLong` runs instead. Never rejects.
  */
@@ -62,7 +68,7 @@ export function runPlanned(
     const run: Plan = (all, now) => {
       const space = all.database(session.database);
       const startedAt = performance.now();
-      const result = plan(session, args, { space, now, deadline: startedAt + longScript.timeSliceMs });
+      const result = plan(session, args, { space, now });
       if (result === LONG) throw RESTART;
       outcome = result;
       // A read-only plan is acknowledged without yielding. If it took long, let others run before its side effects.
@@ -81,19 +87,29 @@ export function runPlanned(
         // If this member has lost its role since the call, nothing else would end the script.
         const lost = refusalOfPlans(backend);
         if (lost) throw lost;
-        const context = { space: space.database(session.database), now, deadline: Number.POSITIVE_INFINITY, offload };
+        const context = { space: space.database(session.database), now, offload };
         outcome = (await planLong?.(session, args, context)) ?? outcome;
         return outcome.operations;
       } finally {
         longScript.end();
       }
     };
+    let retries = 0;
     const failed = (error: unknown): void => {
-      if (planLong && (error === RESTART || error instanceof ScriptLimitError)) proposer.proposeLong(runLong, proposal);
+      if (planLong && error instanceof EarlyTimeoutError && retries++ < MAX_RETRIES) {
+        longScript.end();
+        proposer.proposeNext(run, attempt);
+      } else if (planLong && (error === RESTART || error instanceof ScriptLimitError))
+        proposer.proposeLong(runLong, proposal);
       else proposal.failed(error);
     };
-    const { acknowledged, barrier } = proposal;
-    proposer.propose(run, { author: session, barrier, acknowledged, failed });
+    const attempt: Proposal = {
+      author: session,
+      barrier: proposal.barrier,
+      acknowledged: proposal.acknowledged,
+      failed,
+    };
+    proposer.propose(run, attempt);
   });
 }
 

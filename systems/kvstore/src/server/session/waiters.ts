@@ -4,6 +4,7 @@
  * have their item as soon as the writer has its reply. `#retry` proposes a separate write, after other changes or when
  * a batch had no room. A client that has timed out or disconnected never pops anything.
  */
+import { cpuTime } from "../../cpu-time.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { Operation } from "../../store/entry.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
@@ -127,14 +128,15 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
 
   serve(space: Keyspace, now: number, batch: PlannedWrite[]): boolean {
     if (this.#readyKeys.size === 0) return true;
-    const context: ExecutionContext = { space, now, deadline: performance.now() + SERVE_MS };
+    const context: ExecutionContext = { space, now };
+    const deadline = cpuTime.now() + SERVE_MS;
     const maxBatchLength = batch.length + MAX_SERVED_PER_BATCH;
     // Serving a client may change further keys. They are added to the end of this set while it is walked.
     for (const keyId of this.#readyKeys) {
       this.#readyKeys.delete(keyId);
       const exhaustedTypes = new Set<string | undefined>();
       for (const waiter of this.#byKey.get(keyId) ?? []) {
-        if (batch.length >= maxBatchLength || performance.now() > context.deadline) {
+        if (batch.length >= maxBatchLength || cpuTime.now() > deadline) {
           this.#scheduleRetry(keyId);
           break;
         }

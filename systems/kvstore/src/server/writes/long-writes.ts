@@ -36,6 +36,8 @@ const LARGE_BYTES = 96 * 1024 * 1024;
 const MAX_ATTEMPTS = 3;
 /** A job may take any time, but it blocks all writes. So it counts as hung after this long without progress. */
 const MAX_STALL_MS = 10_000;
+/** Loading its code takes the thread CPU time, which a busy node may be slow to give. */
+const MAX_START_MS = 60_000;
 
 /**
  * Gives the worker less usable stack than the main thread has. With the default 4 MiB, the dry run would accept a write
@@ -75,7 +77,11 @@ export class LongWrites implements LongEntryPreparer {
   /** Called after a hung job was aborted. */
   onHang: (() => void) | undefined;
   readonly #store: PreparingStore;
-  readonly #watchdog = { progress: new Int32Array(new SharedArrayBuffer(4)), maxStallMs: MAX_STALL_MS };
+  readonly #watchdog = {
+    progress: new Int32Array(new SharedArrayBuffer(4)),
+    maxStallMs: MAX_STALL_MS,
+    maxStartMs: MAX_START_MS,
+  };
   readonly #thread: JobThread<WriteJob, WriteAnswer>;
   /** Runs one job at a time. A newly elected primary may still have a job from its time as a replica. */
   readonly #queue = createSerialQueue();
@@ -83,12 +89,14 @@ export class LongWrites implements LongEntryPreparer {
 
   constructor(store: PreparingStore, limits: WorkLimits) {
     this.#store = store;
-    const start = () =>
-      new Worker(compiledUrl("../long-write-thread.js", import.meta.url), {
+    const start = () => {
+      Atomics.store(this.#watchdog.progress, 0, 0);
+      return new Worker(compiledUrl("../long-write-thread.js", import.meta.url), {
         workerData: { dir: store.dir, limits, progress: this.#watchdog.progress } satisfies ThreadData,
         resourceLimits: { stackSizeMb: STACK_MIB },
         execArgv: [],
       });
+    };
     this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
     store.onFileReplaced(() => this.#thread.retire());
   }
