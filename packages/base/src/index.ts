@@ -8,3 +8,4 @@ export { defined } from "./defined.ts";
 export { codeOf, isNoSpace, messageOf, reasonOf } from "./errors.ts";
 export { lookup } from "./lookup.ts";
 export { residentBytes } from "./memory.ts";
+export { inRolloutOrder } from "./rollout-order.ts";

@@ -59,17 +59,26 @@ export interface MemberLog extends OpenReplicatedLog {
   /** @deprecated Implement `StateMachine.backpressure`, instead of leaving entries of `apply` for later. */
   resumeApply(): void;
   readonly forwarding: Forwarding;
+  handoverHooks?: HandoverHooks | undefined;
+}
+
+/** Lets the application take its clients through `switchover` and `stop`. The log's guarantees don't depend on it. */
+export interface HandoverHooks {
+  /** Called on the primary. Must soon call `handOver`, and settle as that does. */
+  around<T>(handOver: () => Promise<T>): Promise<T>;
+  /** Called by `stop` once this member has left its group. `forwarding` works until it resolves. */
+  drain(): Promise<void>;
 }
 
 /** Lets the application on a replica ask the application on the primary. */
 export interface Forwarding {
   /** Answers other members, and should not reject. This member may have lost the primary's role by then. */
-  onRequest: ((body: Buffer) => Promise<Uint8Array>) | undefined;
+  onRequest: ((body: Buffer, from?: string) => Promise<Uint8Array>) | undefined;
   /**
    * Resolves with undefined if the primary has no `onRequest`, as in earlier versions. Rejects with `not-primary` if no
-   * primary is known, and with `indeterminate` if it fails or does not answer.
+   * primary is known, and with `indeterminate` if it fails or does not answer. With `to`, that member is asked instead.
    */
-  request(body: Uint8Array, timeoutMs: number): Promise<Buffer | undefined>;
+  request(body: Uint8Array, timeoutMs: number, to?: string): Promise<Buffer | undefined>;
 }
 
 /** Satisfies `IntegritySource` of `@coracle/pod`. */

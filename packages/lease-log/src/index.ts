@@ -23,6 +23,7 @@ export type {
   DataGuardOptions,
   Forwarding,
   GuardedLogOptions,
+  HandoverHooks,
   MemberLog,
   MemberOptions,
 } from "./guard-types.ts";

@@ -1,6 +1,7 @@
 /** Keeps a label such as `role=master` on the leader's pod, so that a Service can select it. */
 import { pause } from "@coracle/base/async";
 import { Backoff, type KubeClient, KubeError, resources } from "@coracle/kube";
+import type { Peer } from "./discovery/types.ts";
 import type { Election } from "./election/types.ts";
 import { messageOf, PodError } from "./errors.ts";
 import { silentLogger } from "./logging/logger.ts";
@@ -31,6 +32,11 @@ export interface RoleLabelOptions {
   readonly isInGroup?: (pod: string) => boolean;
   /** Another label value for a leader that should get no clients yet. Call `refresh` when `isIdle` may have changed. */
   readonly idle?: { readonly value: string; isIdle(): boolean };
+  /**
+   * For a pod that passes its clients on to the next leader, for up to `drainMs`. While it `isServing` them, it keeps
+   * the leader's value until another of the `pods` has it. So the Service always has an endpoint.
+   */
+  readonly handover?: { isServing(): boolean; pods(): readonly Peer[]; readonly drainMs: number };
   readonly logger?: Logger;
 }
 
@@ -53,6 +59,11 @@ const STOP_TIMEOUT_MS = 2_000;
  * the one that still leads corrects that here.
  */
 const POLL_MS = 10_000;
+/** Keeps the embedded cluster from resetting the connections of a pod that has left its Service. */
+const DRAINING_UNTIL_ANNOTATION = "coracle.dev/draining-until";
+const HANDOVER_POLL_MS = 50;
+/** For the election before a drain, and the last replies after it. */
+const DRAIN_MARGIN_MS = 15_000;
 
 type Settings = Omit<RoleLabelOptions, "followerValue"> & { leaderValue: string; followerValue: string | null };
 
@@ -70,6 +81,7 @@ class RoleLabel {
   #writing: Promise<void> = Promise.resolve();
   #backoffAbort = new AbortController();
   #timer: NodeJS.Timeout | undefined;
+  #handoverTimer: NodeJS.Timeout | undefined;
 
   constructor(options: Settings) {
     this.#options = options;
@@ -78,8 +90,9 @@ class RoleLabel {
 
   start(): void {
     this.#unsubscribe = this.#options.election.subscribe(({ term }) => {
+      if (this.#isLeading && !term && this.#options.handover?.isServing()) this.#beginHandover(this.#options.handover);
       this.#isLeading = term !== undefined;
-      this.#setDesired(this.#currentValue());
+      if (term || !this.#handoverTimer) this.#setDesired(this.#currentValue());
     });
     if (this.#options.among === undefined) return;
     this.#timer = setInterval(() => this.#reconcile(), POLL_MS);
@@ -88,6 +101,21 @@ class RoleLabel {
 
   refresh(): void {
     if (this.#isLeading && this.#currentValue() !== this.#desiredValue) this.#setDesired(this.#currentValue());
+  }
+
+  #beginHandover({ isServing, pods, drainMs }: NonNullable<Settings["handover"]>): void {
+    const { kube, identity, leaderValue, label = "role" } = this.#options;
+    // The successor may change the label from now on.
+    this.#writtenValue = undefined;
+    this.#handoverTimer = setInterval(() => {
+      const isReplaced = pods().some(({ id, labels }) => id !== identity.name && labels?.[label] === leaderValue);
+      if (isReplaced || !isServing()) this.#setDesired(this.#currentValue());
+    }, HANDOVER_POLL_MS);
+    const annotations = { [DRAINING_UNTIL_ANNOTATION]: new Date(Date.now() + drainMs + DRAIN_MARGIN_MS).toISOString() };
+    const options = { namespace: identity.namespace, signal: this.#stopping.signal, timeoutMs: 3_000 };
+    kube
+      .patch(resources.pods, identity.name, { metadata: { annotations } }, options)
+      .catch((error: unknown) => this.#logger.debug("the drain was not announced", { reason: messageOf(error) }));
   }
 
   #currentValue(): string | null {
@@ -115,6 +143,8 @@ class RoleLabel {
   }
 
   #setDesired(value: string | null): void {
+    clearInterval(this.#handoverTimer);
+    this.#handoverTimer = undefined;
     this.#desiredValue = value;
     this.#backoffAbort.abort();
     if (!this.#isWriting) this.#writing = this.#writeUntilDone();

@@ -16,19 +16,22 @@ export class Forwarder implements Forwarding {
     this.#route = route;
   }
 
-  async request(body: Uint8Array, timeoutMs: number): Promise<Buffer | undefined> {
+  async request(body: Uint8Array, timeoutMs: number, to?: string): Promise<Buffer | undefined> {
     const [endpoint, primary] = this.#route();
-    if (primary === undefined) throw new LeaseLogError("not-primary", "no primary is known");
-    return endpoint.request(primary, METHOD, body, { timeoutMs }).catch((cause: unknown) => {
+    const member = to ?? primary;
+    if (member === undefined) throw new LeaseLogError("not-primary", "no primary is known");
+    return endpoint.request(member, METHOD, body, { timeoutMs }).catch((cause: unknown) => {
       const failure = cause instanceof WireError && cause.code === "remote" ? cause.message : undefined;
       if (failure === UNKNOWN_METHOD) return undefined;
       const what = failure === undefined ? "did not answer" : `answered: ${failure}`;
-      throw new LeaseLogError("indeterminate", `the primary ${primary} ${what}`, { cause });
+      throw new LeaseLogError("indeterminate", `${to ?? `the primary ${primary}`} ${what}`, { cause });
     });
   }
 
   /** Answers a forwarded request, or else one of the log's own `calls`. */
   answer(calls: CallHandlers, from: string, method: string, payload: Buffer): Promise<Uint8Array> {
-    return method === METHOD && this.onRequest ? this.onRequest(payload) : answerCall(calls, from, method, payload);
+    return method === METHOD && this.onRequest
+      ? this.onRequest(payload, from)
+      : answerCall(calls, from, method, payload);
   }
 }

@@ -5,7 +5,7 @@ import type { WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { EffectBatch, Input, Meta } from "../core/types.ts";
 import { corrupt, LeaseLogError } from "../errors.ts";
-import type { BeforeClose, CommittedEntries, MemberLog } from "../guard-types.ts";
+import type { BeforeClose, CommittedEntries, HandoverHooks, MemberLog } from "../guard-types.ts";
 import type { Candidacy, ClusterTime, LeaderElection, LogStatus, ObservedLease, ProposeOptions } from "../types.ts";
 import { Appender } from "./appender.ts";
 import { Applier } from "./applier.ts";
@@ -41,6 +41,7 @@ const RESUME: Input = { type: "resume" };
 export class LogDriver implements MemberLog {
   readonly integrity: Integrity;
   readonly forwarding: Forwarder = new Forwarder(() => [this.#endpoint, this.status().primary]);
+  handoverHooks: HandoverHooks | undefined;
   readonly #requests: Requests;
   readonly #settings: Settings;
   readonly #storage: Storage;
@@ -188,6 +189,7 @@ export class LogDriver implements MemberLog {
 
   async #leave(): Promise<void> {
     const node = {
+      hooks: this.handoverHooks,
       status: () => this.status(),
       isLeading: () => this.#core.isLeading,
       hasLeftInSyncSet: () => this.#core.hasLeftInSyncSet,
@@ -250,19 +252,19 @@ export class LogDriver implements MemberLog {
 
   async switchover(to: string): Promise<void> {
     if (this.#requests.failure) throw this.#requests.failure;
-    await this.#handOver(to, this.#settings.timing.switchoverMs * 3);
+    const handOver = () => this.#handOver(to, this.#settings.timing.switchoverMs * 3);
+    await (this.#core.isLeading && this.handoverHooks ? this.handoverHooks.around(handOver) : handOver());
   }
 
   async #handOver(to: string, withinMs: number): Promise<void> {
     this.#requests.submitStaged();
     const handover = new Handover(to, this.#roles, this.#settings.clock, withinMs);
-    this.#stepper.submit({ type: "handover", to }, { done: (batch) => this.#onHandoverBegun(handover, batch) });
+    const done = ({ handoverFailed }: EffectBatch): void => {
+      if (handoverFailed !== undefined) handover.giveUp(handoverFailed);
+      else this.#handover = handover;
+    };
+    this.#stepper.submit({ type: "handover", to }, { done });
     await handover.result;
-  }
-
-  #onHandoverBegun(handover: Handover, { handoverFailed }: EffectBatch): void {
-    if (handoverFailed !== undefined) handover.giveUp(handoverFailed);
-    else this.#handover = handover;
   }
 
   status(): LogStatus {

@@ -91,6 +91,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   const metrics = registerMetrics(health.metrics);
   // The others would refuse a member that has not read the secret yet.
   await secret.looked();
+  const drainMs = (settings.switchoverDrainSeconds ?? 0) * 1000;
   const options: ReplicaOptions = {
     id: identity.name,
     settings,
@@ -109,6 +110,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       () => pods?.peers() ?? [{ id: identity.name, host: identity.ip ?? "" }],
     ),
     externalAddress: external?.addressOf,
+    drainMs,
     health,
     metrics: metrics.log,
   };
@@ -139,6 +141,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     election,
     ...sharding.labelOptions(started),
     followerValue: "replica",
+    handover: { isServing: () => started.server.switchover?.isOn === true, pods: () => pods?.peers() ?? [], drainMs },
     among: process.env.LABEL_SELECTOR,
     logger,
   });

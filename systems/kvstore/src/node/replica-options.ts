@@ -24,8 +24,10 @@ export interface ReplicaOptions {
   readonly clientAddress: (id: string) => string | undefined;
   /** The addresses for Sentinel's clients. Default: only this member's, as the client has reached it. */
   readonly locate?: Locate;
-  /** How long a former primary holds refused commands, to redirect them to the next one. Default 1 s. */
+  /** How long a former primary holds refused commands, to redirect them to the next one. Default 1 s; 10 s if planned. */
   readonly successorWaitMs?: number;
+  /** For a member behind a Service: how long it relays its clients after a switchover. Default: 0. */
+  readonly drainMs?: number;
   /** With it, the ports for clients outside the cluster are opened. */
   readonly externalAddress?: ExternalAddress | undefined;
   /** With it, the data is scrubbed and compared in the background, and its state is served there. */

@@ -99,7 +99,9 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       limits,
       passwords,
       gate,
+      switchoverDrainMs: options.drainMs,
     });
+    log.handoverHooks = server.switchover;
     // Closers run in reverse, so the server still runs while the log hands over, and can redirect clients.
     let sentinel: Sentinel | undefined;
     closers.push(
@@ -107,7 +109,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       () => sentinel?.stop(),
       () => roles.stopWaiting(),
       log.subscribe(({ role, primary }) => {
-        roles.record({ role, primary });
+        roles.record({ role, primary }, server.switchover?.isPlanned);
         const isPrimary = role === "primary";
         if (isServingAsPrimary && !isPrimary) server.retireClients();
         if (!isServingAsPrimary && isPrimary) server.retireReplicaClients();
@@ -127,6 +129,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       ),
       () => shards?.stop(),
       () => finalLog.announceStop(),
+      () => server.switchover?.announceStop(),
     );
     await shards?.start(server);
     const parts = { log, peers: peers ?? NO_PEERS, shards, gate, server, storePasswords: passwords };

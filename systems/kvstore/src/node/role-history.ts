@@ -1,12 +1,13 @@
 /** What a member's recent roles mean for its clients. */
 import type { LogStatus } from "@coracle/lease-log";
+import { MAX_SUCCESSOR_WAIT_MS } from "../server/switchover/switchover.ts";
 
 /**
  * How long after a change of the primary a Service may still send its clients to another member. Kubernetes takes
  * seconds to update it on a busy cluster, and a Lease may have to end first.
  */
 const SETTLING_MS = 30_000;
-/** Enough for a switchover. A member that is cut off learns of no successor, and must soon let its clients go. */
+/** After an unplanned demotion. A member that is cut off learns of no successor, and must soon let its clients go. */
 const SUCCESSOR_WAIT_MS = 1000;
 
 export class RoleHistory {
@@ -33,7 +34,7 @@ export class RoleHistory {
     return this.#followingSince === undefined || performance.now() - this.#followingSince < SETTLING_MS;
   }
 
-  record({ role, primary }: Pick<LogStatus, "role" | "primary">): void {
+  record({ role, primary }: Pick<LogStatus, "role" | "primary">, isPlanned = false): void {
     const wasPrimary = this.#isPrimary;
     const isFollowing = primary !== undefined && primary !== this.#id;
     this.#isPrimary = role === "primary";
@@ -41,7 +42,7 @@ export class RoleHistory {
     if (this.#isPrimary) this.#followingSince = undefined;
     else if (isFollowing) this.#followingSince ??= this.#changedAt;
     if (this.#isPrimary || isFollowing) this.stopWaiting();
-    else if (wasPrimary) this.#awaitSuccessor();
+    else if (wasPrimary) this.#awaitSuccessor(Math.max(this.#successorWaitMs, isPlanned ? MAX_SUCCESSOR_WAIT_MS : 0));
   }
 
   stopWaiting(): void {
@@ -49,8 +50,8 @@ export class RoleHistory {
     this.#endWait?.();
   }
 
-  #awaitSuccessor(): void {
-    const timer = setTimeout(() => this.stopWaiting(), this.#successorWaitMs);
+  #awaitSuccessor(waitMs: number): void {
+    const timer = setTimeout(() => this.stopWaiting(), waitMs);
     this.successor = new Promise((resolve) => {
       this.#endWait = () => {
         clearTimeout(timer);

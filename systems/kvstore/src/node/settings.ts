@@ -66,6 +66,12 @@ export const SETTINGS = {
     min: 100,
     max: 3_600_000,
   }),
+  switchoverDrainSeconds: setting.integer({
+    help: "how long a former primary relays its clients after a switchover; the Service has half of it to follow. 0 disconnects them at once",
+    default: 10,
+    min: 0,
+    max: 300,
+  }),
   maxClients: setting.integer({
     help: "maximum number of client connections",
     default: 10_000,
@@ -192,6 +198,7 @@ type OptionalSetting =
   | "ignoreDamage"
   | "skipEntry"
   | "startFromBackup"
+  | "switchoverDrainSeconds"
   | "ephemeralData";
 
 export type ServerSettings = Omit<AllSettings, OptionalSetting> & Partial<Pick<AllSettings, OptionalSetting>>;

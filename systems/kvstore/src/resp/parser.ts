@@ -8,7 +8,7 @@
  */
 
 import { grantHeadroom } from "@coracle/base/headroom";
-import { allocate, EMPTY, HEADROOM_BYTES, wordOf } from "../buffers.ts";
+import { allocate, EMPTY, fromLatin1, HEADROOM_BYTES, wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
 import { Views } from "../store/views.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
@@ -72,6 +72,16 @@ export class RequestParser {
       // As in Redis, an empty or null array is ignored.
       if (count > 0) this.#bulksLeft = count;
     }
+  }
+
+  /** The input that `next` has not returned, from the start of its first request. For another parser to go on with. */
+  unparsed(): readonly Buffer[] {
+    const rest = this.#input.subarray(this.#at);
+    if (this.#bulksLeft < 0) return [rest];
+    const words = this.#name === undefined ? [] : [fromLatin1(this.#name), ...this.#args];
+    const header = this.#bulkLength < 0 ? EMPTY : Buffer.from(`$${this.#bulkLength}\r\n`);
+    const begun = this.#partial?.subarray(0, this.#partialBytes) ?? EMPTY;
+    return [arrayOf(words, this.#bulksLeft), header, begun, rest];
   }
 
   #finish(): Request {
@@ -203,6 +213,18 @@ export class RequestParser {
     return { line: line.subarray(0, line[length - 1] === CR ? length - 1 : length) };
   }
 }
+
+const CRLF = Buffer.of(CR, LF);
+
+const arrayOf = (words: readonly Buffer[], missing = 0): Buffer =>
+  Buffer.concat([
+    Buffer.from(`*${words.length + missing}\r\n`),
+    ...words.flatMap((word) => [Buffer.from(`$${word.length}\r\n`), word, CRLF]),
+  ]);
+
+/** The bytes that parse as this request. */
+export const unparse = (request: Request): Buffer =>
+  "line" in request ? Buffer.concat([request.line, CRLF]) : arrayOf([fromLatin1(request.name), ...request.args]);
 
 /** Parses a decimal integer of at most ten digits in its shortest form. Undefined for anything else. */
 function integerIn(bytes: Buffer, start: number, end: number): number | undefined {

@@ -39,6 +39,10 @@ export const PROTECTED_MODE = new ReplyError(
 
 export const NO_PRIMARY = new ReplyError("CLUSTERDOWN there is no primary now; one is being elected, try again");
 
+export const UNBLOCKED = new ReplyError(
+  "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
+);
+
 const ENDS_DOWNGRADE = new ReplyError(
   "ERR this command would end the way back to release 0.1.0; remove SPLIT_STRINGS=false to allow it. Nothing was changed",
 );

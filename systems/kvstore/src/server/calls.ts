@@ -15,6 +15,7 @@ import { checkRestoreGate } from "./restore-gate.ts";
 import type { Call } from "./session/call.ts";
 import { isSubscribed } from "./session/channels.ts";
 import type { Command } from "./session/command.ts";
+import { MEMBER_COMMANDS, onMemberCommand } from "./session/redirects.ts";
 import type { Session } from "./session/session.ts";
 
 /** Undefined for a blank line. Throws `protocol` for a line that cannot be parsed. */
@@ -78,6 +79,9 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
     return new ReplyError(
       `ERR Can't execute '${command.name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
     );
+  const moved =
+    command.kind === "session" && MEMBER_COMMANDS.has(command.name) && onMemberCommand(session, command.name);
+  if (moved) return moved;
   const { firstLoad, restoreGate } = session.server.backend;
   const loading =
     checkFirstLoad(firstLoad?.isAwaited === true, session.name, command, args) ??

@@ -12,18 +12,15 @@
  * paused: otherwise an item could be popped for a client that has disconnected.
  */
 
-import type { Socket } from "node:net";
-import { KvStoreError } from "../errors.ts";
+import type { Duplex } from "node:stream";
 import { isMessage, type Reply, ReplyError } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
-import { ARGUMENT_BYTES, type RequestLimits, UNAUTHENTICATED_LIMITS } from "../resp/limits.ts";
+import type { RequestLimits } from "../resp/limits.ts";
 import { LARGE_BYTES, OutputBuffer } from "../resp/output.ts";
-import { type Request, RequestParser } from "../resp/parser.ts";
 import { keepRequestsYoung } from "../store/garbage.ts";
 import { nextTurn, Turn } from "../turns.ts";
 import { type CallGroup, collectGroup } from "./call-groups.ts";
-import { callOf } from "./calls.ts";
-import { DeferredCalls } from "./deferred-calls.ts";
+import { CallReader } from "./call-reader.ts";
 import { MixedGroups } from "./mixed-groups.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import { type Call, type OnReplies, ownsReply } from "./session/call.ts";
@@ -32,6 +29,8 @@ import { disconnectFor, redirectionFor } from "./session/redirects.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { DROPPED, drained, writePieces } from "./sockets.ts";
+import type { MovableConnection } from "./switchover/drain.ts";
+import type { Switchover } from "./switchover/switchover.ts";
 
 /** With more unsent replies than this, the client's further requests wait. */
 const OUTPUT_BYTES = 1024 * 1024;
@@ -48,41 +47,35 @@ const LINGER_MS = 2000;
 const TURN_MS = 10;
 
 const READ_AHEAD_BYTES = 16 * 1024;
-const MAX_UNCHECKED_BYTES = 256 * 1024;
 
-export class Connection {
+export class Connection implements MovableConnection {
   readonly session: Session;
-  readonly #socket: Socket;
-  readonly #parser: RequestParser;
+  readonly #socket: Duplex;
+  readonly #input: CallReader;
   readonly #limits: RequestLimits;
   readonly #output = new OutputBuffer();
-  readonly #deferred: DeferredCalls;
+  readonly #switchover: Switchover | undefined;
   readonly #mixedGroups: MixedGroups;
-  /** The request after a blocking command. It follows `#deferred`. */
-  #uncheckedRequest: Request | undefined;
-  /** Chunks that arrived while a group was being executed, and the memory that they take. */
-  readonly #aheadChunks: Buffer[] = [];
-  #aheadBytes = 0;
   /** How many clients share the memory of the last message. */
   #recipients = 1;
   #turn: Turn | undefined;
   #isRunning = false;
+  /** Parked by a switchover, or relayed. It also counts as running then. */
+  #isParked = false;
   #isRetiring = false;
   #isSending = false;
   #retireTimer: NodeJS.Timeout | undefined;
   /** How many of the next replies are left out (CLIENT REPLY). */
   #skippedReplies = 0;
-  /** A protocol error of the client. It is answered after all requests before it. */
-  #protocolError: KvStoreError | undefined;
 
-  constructor(socket: Socket, session: Session, limits: RequestLimits) {
+  constructor(socket: Duplex, session: Session, limits: RequestLimits, switchover?: Switchover) {
     this.session = session;
     this.#socket = socket;
     this.#limits = limits;
-    this.#parser = new RequestParser(limits);
-    this.#deferred = new DeferredCalls(session);
-    const next = (isAfterMulti: boolean) => this.#nextCall(undefined, isAfterMulti);
-    this.#mixedGroups = new MixedGroups(session, next, this.#deferred.stack);
+    this.#switchover = switchover;
+    this.#input = new CallReader(session, limits, switchover);
+    const next = (isAfterMulti: boolean) => this.#input.next(undefined, isAfterMulti);
+    this.#mixedGroups = new MixedGroups(session, next, this.#input.deferred.stack);
     socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("drain", () => session.server.outputBudget.update(this));
     socket.on("end", () => (this.#isBlocked ? this.destroy() : this.retire()));
@@ -105,6 +98,34 @@ export class Connection {
   /** Whether the client waits for this server. One that does not read its replies only waits for itself. */
   get awaitsReply(): boolean {
     return this.#isBlocked || ((this.#isRunning || this.#isSending) && this.#socket.writableLength === 0);
+  }
+
+  get isExecuting(): boolean {
+    return this.#isRunning && !this.#isParked && !this.#isBlocked;
+  }
+
+  get isAtRest(): boolean {
+    const { isOpen, watchedCount } = this.session.transaction;
+    return !this.#isRunning && !isOpen && watchedCount + this.pendingBytes + this.#output.sizeBytes === 0;
+  }
+
+  #park(): void {
+    this.#isParked = true;
+    this.#sendSoon();
+    this.#switchover?.park(this);
+  }
+
+  resume(): void {
+    this.#isParked = false;
+    this.#run();
+  }
+
+  detach(): ReturnType<MovableConnection["detach"]> {
+    const unanswered = this.#socket.writable && this.#skippedReplies === 0 && this.#input.takeAll();
+    if (!unanswered) return undefined;
+    this.#isRunning = this.#isParked = true;
+    this.#send();
+    return { socket: this.#socket.removeAllListeners("data"), unanswered };
   }
 
   /** Closes the connection once all received requests are answered, so that the client reconnects to the primary. */
@@ -142,7 +163,7 @@ export class Connection {
   }
 
   get pendingBytes(): number {
-    return this.#parser.pendingBytes + this.#aheadBytes;
+    return this.#input.pendingBytes;
   }
 
   /** The memory of the incomplete request and the open transaction. */
@@ -163,10 +184,10 @@ export class Connection {
   #receive(chunk: Buffer): void {
     this.session.server.stats.bytesIn += chunk.length;
     keepRequestsYoung(this.session.server.stats.bytesIn);
-    if (this.#protocolError && this.#socket.writableEnded) return;
+    if (this.#socket.writableEnded) return;
     if (this.#isRunning) this.#readAhead(chunk);
     else {
-      this.#parser.push(chunk);
+      this.#input.push(chunk);
       this.#run();
     }
   }
@@ -177,12 +198,11 @@ export class Connection {
   }
 
   #readAhead(chunk: Buffer): void {
-    this.#aheadChunks.push(chunk);
-    this.#aheadBytes += chunk.length + ARGUMENT_BYTES;
+    this.#input.pushAhead(chunk);
     this.#countInput();
     if (this.pendingBytes < READ_AHEAD_BYTES) return;
     if (!this.#isBlocked) this.#socket.pause();
-    else if (this.#aheadBytes <= this.#limits.maxRequestBytes) return;
+    else if (this.#input.aheadBytes <= this.#limits.maxRequestBytes) return;
     else if (this.session.server.waiters.isWaiting(this.session)) this.destroy();
     else this.#socket.pause();
   }
@@ -193,20 +213,17 @@ export class Connection {
     try {
       for (let group = this.#nextGroup(); group; group = this.#nextGroup()) {
         if (!this.#execute(group) || !this.#mayContinue()) return;
-        if (!this.#hasRequests) break;
+        if (!this.#input.hasRequests) break;
         if (this.#yieldIfTurnOver()) return;
       }
-      if (this.pendingBytes < LARGE_BYTES || !this.#yieldIfTurnOver()) this.#becomeIdle();
+      if (this.#input.isHeld) this.#park();
+      else if (this.pendingBytes < LARGE_BYTES || !this.#yieldIfTurnOver()) this.#becomeIdle();
     } catch (error) {
       this.session.server.logger.warn("connection dropped", { client: this.session.address, error });
       this.#socket.destroy();
     } finally {
       this.#countInput();
     }
-  }
-
-  get #hasRequests(): boolean {
-    return this.#deferred.stack.length > 0 || this.#uncheckedRequest !== undefined || this.pendingBytes > 0;
   }
 
   /** Returns whether the turn is over. If so, execution continues by itself after others have had theirs. */
@@ -221,15 +238,16 @@ export class Connection {
 
   /** Called once all requests are answered. Must be synchronous, or data arriving meanwhile would stay unread. */
   #becomeIdle(): void {
-    if (this.#protocolError) writeReply(this.#output, new ReplyError(`ERR ${this.#protocolError.message}`), 2);
+    if (this.#input.protocolError)
+      writeReply(this.#output, new ReplyError(`ERR ${this.#input.protocolError.message}`), 2);
     this.#isRunning = false;
     // Keep the turn for a partial request: its rest may arrive before any other client is served.
-    if (!this.#hasRequests) this.#turn = undefined;
-    const isLast = this.#protocolError !== undefined || this.#isRetiring;
+    if (!this.#input.hasRequests) this.#turn = undefined;
+    const isLast = this.#input.protocolError !== undefined || this.#isRetiring;
     if (isLast) this.#send();
     else this.#sendSoon();
     if (this.#socket.destroyed) return;
-    if (this.#protocolError) this.#end(LINGER_MS);
+    if (this.#input.protocolError) this.#end(LINGER_MS);
     else if (isLast) return void this.#socket.end();
     if (this.#socket.isPaused()) this.#socket.resume();
   }
@@ -239,7 +257,9 @@ export class Connection {
     let isWaiting = false;
     let isAnswered = false;
     if (group.kind === "session" || group.calls.length > 1) this.#turn ??= Turn.byClock(TURN_MS);
-    const onReplies: OnReplies = (replies) => {
+    const onReplies: OnReplies = (given) => {
+      const replies = this.#switchover?.repeats(this.session, group.calls, given) ? [] : given;
+      if (replies.length > 0) this.session.client.blockedSince = undefined;
       this.#answer(group, replies);
       this.#mixedGroups.answered(group, replies.length);
       // It would keep the arguments in memory.
@@ -250,7 +270,7 @@ export class Connection {
       isAnswered = true;
       if (!isWaiting || !this.#mayContinue()) return;
       // Only a write is sure to have yielded to the event loop while it waited.
-      if (group.kind === "write" || !this.#hasRequests || !this.#yieldIfTurnOver()) this.#run();
+      if (group.kind === "write" || !this.#input.hasRequests || !this.#yieldIfTurnOver()) this.#run();
     };
     const isWorthSending = this.#output.sizeBytes > this.session.transaction.receiptBytes;
     if (group.steps) new MixedPipeline(this.session, group.calls, group.steps).run(onReplies);
@@ -277,7 +297,7 @@ export class Connection {
   }
 
   #answer({ kind, calls }: CallGroup, replies: readonly Reply[]): void {
-    for (let i = calls.length - 1; i >= replies.length; i--) this.#deferred.stack.push(calls[i] as Call);
+    for (let i = calls.length - 1; i >= replies.length; i--) this.#input.deferred.stack.push(calls[i] as Call);
     for (let i = 0; i < replies.length; i++) {
       let reply = replies[i] ?? null;
       if (reply instanceof ReplyError) {
@@ -324,44 +344,9 @@ export class Connection {
 
   #nextGroup(): CallGroup | undefined {
     if (this.#socket.destroyed) return undefined;
-    this.#deferred.beginGroup();
-    const group = collectGroup(this.session, this.#nextCall, this.#deferred.stack);
+    this.#input.deferred.beginGroup();
+    const group = collectGroup(this.session, this.#input.next, this.#input.deferred.stack);
     return group && this.#mixedGroups.extend(group);
-  }
-
-  readonly #nextCall = (name?: string, isInMulti = this.session.transaction.isOpen): Call | undefined => {
-    if (this.#deferred.stack.length > 0) return this.#deferred.take(name, isInMulti);
-    if (this.#protocolError || this.session.isEnding) return undefined;
-    // A parsed request no longer counts as input, so no large one may wait behind a blocked call.
-    if (name !== undefined && this.pendingBytes > MAX_UNCHECKED_BYTES) return undefined;
-    try {
-      this.#parser.limits = this.session.isAuthenticated ? this.#limits : UNAUTHENTICATED_LIMITS;
-      for (let request = this.#nextRequest(); request; request = this.#nextRequest()) {
-        if (name !== undefined && !("args" in request && request.name === name)) {
-          this.#uncheckedRequest = request;
-          break;
-        }
-        const found = callOf(request, this.session, isInMulti);
-        if (found) return found;
-      }
-    } catch (error) {
-      if (!(error instanceof KvStoreError && error.code === "protocol")) throw error;
-      this.#protocolError = error;
-    }
-    return undefined;
-  };
-
-  #nextRequest(): Request | undefined {
-    const unchecked = this.#uncheckedRequest;
-    this.#uncheckedRequest = undefined;
-    if (unchecked) return unchecked;
-    for (;;) {
-      const request = this.#parser.next();
-      const chunk = request ? undefined : this.#aheadChunks.shift();
-      if (!chunk) return request;
-      this.#aheadBytes -= chunk.length + ARGUMENT_BYTES;
-      this.#parser.push(chunk);
-    }
   }
 
   #sendSoon(): void {

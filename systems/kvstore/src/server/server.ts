@@ -1,28 +1,28 @@
 /**
- * The Redis server. `startServer` listens, and `contextOf` wires up the state that all clients share. `accept` gives
- * each client a `Session` and a `Connection`, and enforces the limits on clients, idle time and time to log in.
+ * The Redis server. `startServer` listens, and `contextOf` wires up the state that all clients share.
  */
 
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
-import { ReplyError } from "../reply.ts";
+import type { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { ChangeListener } from "../store/keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
 import { OPERATIONS } from "../store/operations.ts";
 import { TurnQueue } from "../turns.ts";
+import { accept, acceptSocket, type Clients } from "./accept.ts";
+import { UNBLOCKED } from "./access.ts";
 import { CounterRates } from "./activity/counter-rates.ts";
 import { type Backend, isPrimary } from "./backend.ts";
 import { receiveMessages } from "./cluster/messages.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
-import { abandonRestore } from "./commands/staged-restore.ts";
-import { Connection } from "./connection.ts";
+import type { Connection } from "./connection.ts";
 import type { ScanCursors } from "./cursors.ts";
 import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
 import { ReplyFlusher } from "./flusher.ts";
 import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
-import { type ListenerOptions, Listeners, type Origin } from "./listeners.ts";
+import { type ListenerOptions, Listeners } from "./listeners.ts";
 import { MetadataWriter } from "./metadata.ts";
 import { OutputBudget } from "./output-budget.ts";
 import type { Passwords } from "./passwords.ts";
@@ -34,7 +34,7 @@ import { ScriptCache } from "./scripts/cache.ts";
 import { Libraries } from "./scripts/libraries.ts";
 import { LongScript } from "./scripts/long-script.ts";
 import { CommandStats } from "./session/activity.ts";
-import { Channels, isSubscribed } from "./session/channels.ts";
+import { Channels } from "./session/channels.ts";
 import type { ServerContext } from "./session/context.ts";
 import { EVICTED, KeyEvents } from "./session/events.ts";
 import { Eviction } from "./session/eviction.ts";
@@ -46,7 +46,7 @@ import { ClientPause } from "./session/pause.ts";
 import { survivesDemotion } from "./session/redirects.ts";
 import { disconnectRevoked } from "./session/revoked.ts";
 import { Router } from "./session/router.ts";
-import { Session, stopMessages } from "./session/session.ts";
+import type { Session } from "./session/session.ts";
 import { notifySlotsMoved } from "./session/slots-moved.ts";
 import { Tracking } from "./session/tracking.ts";
 import { Users } from "./session/users.ts";
@@ -55,9 +55,9 @@ import { MemberConfig } from "./settings/member-config.ts";
 import { Settings } from "./settings/settings.ts";
 import { StoredSettings } from "./settings/stored-settings.ts";
 import { onSharedBuffer } from "./shared-buffer.ts";
-import { isEncrypted, rejectConnection } from "./sockets.ts";
 import type { ServerStats } from "./stats.ts";
 import { StringSplitter } from "./string-splitter.ts";
+import { Switchover } from "./switchover/switchover.ts";
 import type { TlsTerminator } from "./tls-terminator.ts";
 import { Watchers } from "./watchers.ts";
 import { workLimitsOf } from "./work-limits.ts";
@@ -89,6 +89,8 @@ export interface ServerOptions extends ListenerOptions, StartupParameters {
   readonly maxInputBytes?: number;
   /** Clients that have not logged in after this time are disconnected. Default: 60 s. */
   readonly loginTimeoutMs?: number;
+  /** How long clients are relayed to the new primary after a switchover. Default: 0. */
+  readonly switchoverDrainMs?: number | undefined;
   /** Terminates TLS. Without it, the server only speaks plaintext. */
   readonly gate?: TlsTerminator | undefined;
 }
@@ -100,6 +102,8 @@ export interface KvServer {
   readonly clients: number;
   readonly eviction: Pick<Eviction, "settings" | "evictor">;
   readonly settings: Settings;
+  /** Absent if the log has no other members to hand over to. */
+  readonly switchover?: Switchover | undefined;
   /** The number of TLS clients. */
   readonly tlsClients: number;
   readonly users: Pick<Users, "deniedLogInElsewhere">;
@@ -111,7 +115,7 @@ export interface KvServer {
   readonly isHolding: boolean;
   /** Sets the store's time back to the clock, as CLOCK RESET does. */
   rewind(): Promise<number | ReplyError>;
-  /** Closes connections once their requests are answered, unless they follow REDIRECT. Call this on a demotion. */
+  /** Closes connections once their requests are answered, unless redirected or relayed. Call this on a demotion. */
   retireClients(): void;
   /** The same for clients that would go on taking this member for a replica. Call this on a promotion. */
   retireReplicaClients(): void;
@@ -132,9 +136,6 @@ const NO_STATS: ServerStats = {
 };
 
 const DEFAULT_DRAIN_MS = 1000;
-const UNBLOCKED = new ReplyError(
-  "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
-);
 
 const NOT_PRIMARY = new LeaseLogError("not-primary", "this member is no longer the primary");
 
@@ -144,14 +145,27 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const { workLimits = workLimitsOf(), longWrites = new LongWrites(options.backend.store, workLimits) } = options;
   const context = contextOf({ ...options, workLimits, longWrites }, connections);
   const { gate } = options;
-  const accepted = (socket: Socket): void => accept(socket, listeners.originOf(socket), options, context, connections);
+  const { shards, log } = options.backend;
+  const { forwarding } = log;
+  const switchover =
+    forwarding &&
+    new Switchover({
+      context,
+      forwarding,
+      connections,
+      drainMs: options.switchoverDrainMs ?? 0,
+      accept: (stream, source) => accept(clients, stream, source),
+    });
+  const clients: Clients = { ...options, context, connections, switchover };
+  const accepted = (socket: Socket): void => acceptSocket(clients, socket, listeners.originOf(socket));
   const listeners = new Listeners(options, { noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
     gate ? gate.admit(onSharedBuffer(socket), accepted) : accepted(onSharedBuffer(socket)),
   );
   const port = await listeners.listen(options.host, options.port);
   Object.assign(context, { port });
-  const { shards, log } = options.backend;
-  if (log.forwarding) log.forwarding.onRequest = (body) => answerForwarded(context, body);
+  if (forwarding)
+    forwarding.onRequest = async (body, from) =>
+      switchover?.tunnels.answer(body, from) ?? answerForwarded(context, body);
   // The only primary makes all changes itself, and its commands disconnect whom they concern.
   context.settings.onUsersChanged = () => {
     if (shards?.isOn || !isPrimary(log.status())) disconnectRevoked(context);
@@ -160,12 +174,13 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   if (shards) receiveMessages(shards, context.channels);
   let stopped: Promise<void> | undefined;
   const retireClients = (): void => {
+    switchover?.onDemotion();
     const retiring = [...connections.values()].filter(({ session }) => !survivesDemotion(session));
     for (const { session } of retiring) session.isDemoted = true;
     context.longScript.stop(NOT_PRIMARY);
     context.waiters.endAll(UNBLOCKED);
     context.pause.end();
-    for (const connection of retiring) connection.retire();
+    for (const connection of retiring) if (!switchover?.keeps(connection.session)) connection.retire();
   };
   const splitter = new StringSplitter(options.backend, context.proposer, () => !!stopped || context.pause.isOn);
   if (context.maySplitStrings) {
@@ -181,6 +196,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     eviction: context.eviction,
     settings: context.settings,
     proposer: context.proposer,
+    switchover,
     get clients() {
       return connections.size;
     },
@@ -196,6 +212,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     rewind: () => rewindStore(context),
     retireClients,
     retireReplicaClients: () => {
+      switchover?.onPromotion();
       for (const [{ client }, connection] of connections) if (client.endsAtPromotion) connection.retire();
     },
     stop: (drainMs = DEFAULT_DRAIN_MS) => {
@@ -204,6 +221,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
       context.eviction.stop();
       gate?.drop(accepted);
       stopped ??= stop(listeners, connections, retireClients, drainMs).then(async () => {
+        switchover?.tunnels.close();
         await Promise.all([context.longReads.stop(), longWrites.stop()]);
       });
       return stopped;
@@ -317,65 +335,6 @@ function contextOf(
     maxBulkBytes: (options.limits ?? DEFAULT_REQUEST_LIMITS).maxBulkBytes,
     passwords,
   };
-}
-
-function accept(
-  socket: Socket,
-  origin: Origin,
-  { limits = DEFAULT_REQUEST_LIMITS, idleTimeoutMs = 0, loginTimeoutMs = 60_000 }: ServerOptions,
-  context: ServerContext,
-  connections: Map<Session, Connection>,
-): void {
-  socket.on("error", () => socket.destroy());
-  context.stats.connections++;
-  if (connections.size >= context.maxClients && !evictUnauthenticated(connections)) {
-    context.stats.rejectedConnections++;
-    rejectConnection(socket, "ERR max number of clients reached");
-    return;
-  }
-  const addresses = [
-    `${socket.remoteAddress}:${socket.remotePort}`,
-    `${socket.localAddress}:${socket.localPort}`,
-  ] as const;
-  const session = new Session(context.stats.connections, addresses, context, origin, isEncrypted(socket));
-  const connection = new Connection(socket, session, limits);
-  connections.set(session, connection);
-  const deadline = setTimeout(() => {
-    if (!session.isAuthenticated) connection.destroy();
-  }, loginTimeoutMs).unref();
-  socket.on("close", () => {
-    clearTimeout(deadline);
-    context.inputBudget.forget(connection);
-    context.outputBudget.forget(connection);
-    connections.delete(session);
-    stopMessages(session);
-    context.waiters.end(session, null);
-    context.pause.forget(session);
-    // An EXEC that is under way must still learn of changes; it ends the watching itself.
-    if (!session.transaction.isExecuting) session.transaction.unwatch();
-    session.movePause?.abort();
-    if (session.restoreId !== undefined) void abandonRestore(context, session.restoreId);
-  });
-  socket.setKeepAlive(true, 60_000);
-  // Do not disconnect clients that are silent for a good reason: during a restore, which first copies the present data,
-  // or while they are subscribed or waiting for a reply.
-  socket.setTimeout(idleTimeoutMs).on("timeout", () => {
-    const isListening = isSubscribed(session) || context.monitors.has(session);
-    if (session.restoreId === undefined && !isListening && !connection.awaitsReply) connection.destroy();
-    // Only traffic would restart the timer, and after CLIENT REPLY OFF there may be none.
-    else socket.setTimeout(idleTimeoutMs);
-  });
-}
-
-/** Disconnects the oldest unauthenticated client, so that such clients cannot lock out those with the password. */
-function evictUnauthenticated(connections: Map<Session, Connection>): boolean {
-  for (const [session, connection] of connections) {
-    if (session.isAuthenticated) continue;
-    connections.delete(session);
-    connection.destroy();
-    return true;
-  }
-  return false;
 }
 
 async function stop(

@@ -1,13 +1,13 @@
 /** Sends a snapshot on a client's connection: bulk strings of any length, then an empty one as the end. */
 
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { damageIn } from "@coracle/base/integrity";
 import { ReaderError } from "@coracle/base/readers";
 import { messageOf } from "../errors.ts";
 import { drained } from "./sockets.ts";
 
 /** If the data turns out to be damaged, or the client is too slow, an error reply takes the place of the end. */
-export async function streamSnapshot(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+export async function streamSnapshot(socket: Duplex, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   try {
     await sendChunks(socket, chunks);
   } catch (error) {
@@ -17,7 +17,7 @@ export async function streamSnapshot(socket: Socket, chunks: AsyncIterable<Uint8
   }
 }
 
-async function sendChunks(socket: Socket, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function sendChunks(socket: Duplex, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const chunk of chunks) {
     if (socket.destroyed) return;
     socket.cork();

@@ -1,5 +1,6 @@
 /** Socket helpers that the Redis port and the Sentinel port share. */
-import type { Server, Socket } from "node:net";
+import type { Server } from "node:net";
+import type { Duplex } from "node:stream";
 import { KvStoreError } from "../errors.ts";
 
 const LINGER_MS = 1000;
@@ -22,17 +23,17 @@ export function listen(server: Server, host: string, port: number): Promise<numb
 }
 
 /** Sends an error and closes the socket. Input is drained for up to `LINGER_MS`, or the socket would stay open. */
-export function rejectConnection(socket: Socket, error: string): void {
+export function rejectConnection(socket: Duplex, error: string): void {
   socket.resume();
   socket.end(`-${error}\r\n`);
   const deadline = setTimeout(() => socket.destroy(), LINGER_MS).unref();
   socket.on("close", () => clearTimeout(deadline));
 }
 
-export const isEncrypted = (socket: Socket): boolean => "encrypted" in socket;
+export const isEncrypted = (socket: Duplex): boolean => "encrypted" in socket;
 
 /** Resolves when the socket has sent all of its buffered data, or is closed. */
-export function drained(socket: Socket): Promise<void> {
+export function drained(socket: Duplex): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       socket.off("drain", done).off("close", done);
@@ -49,7 +50,7 @@ const MAX_JOINED_BYTES = 40 * 1024;
 let joined: Buffer | undefined;
 
 /** Sends the pieces with one system call. */
-export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void {
+export function writePieces(socket: Duplex, pieces: readonly Uint8Array[]): void {
   if (pieces.length === 1) return void socket.write(pieces[0] as Uint8Array);
   const sizeBytes = pieces.reduce((sum, { length }) => sum + length, 0);
   if (sizeBytes <= MAX_JOINED_BYTES && socket.writableLength === 0 && !isEncrypted(socket)) {
@@ -61,7 +62,7 @@ export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void
   socket.uncork();
 }
 
-function writeJoined(socket: Socket, pieces: readonly Uint8Array[]): void {
+function writeJoined(socket: Duplex, pieces: readonly Uint8Array[]): void {
   joined ??= Buffer.alloc(MAX_JOINED_BYTES);
   let end = 0;
   for (const piece of pieces) {

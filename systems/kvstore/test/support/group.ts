@@ -44,6 +44,8 @@ export class Group implements AsyncDisposable {
   topology: Topology | undefined;
   /** The duration of the Lease for members that are started from now on. A short one ends when this process stalls. */
   leaseMs = 15_000;
+  /** How long members that are started from now on relay their clients after a switchover. */
+  drainMs = 0;
   /** Ports at which others reach a member, if they differ from its own. */
   readonly reachedAt = new Map<string, number>();
 
@@ -90,6 +92,7 @@ export class Group implements AsyncDisposable {
         return port === undefined ? undefined : { host: HOST, port };
       },
       timing: { bootstrapWaitMs: 200 },
+      drainMs: this.drainMs,
       successorWaitMs: this.leaseMs,
     });
     const suspended = (ms: number): void => {

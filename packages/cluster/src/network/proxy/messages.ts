@@ -30,6 +30,8 @@ export interface ProxyRow {
   readonly listen: readonly ListenAddress[];
   /** Endpoints that accept new connections. */
   readonly endpoints: readonly Endpoint[];
+  /** By a pod's address: until when it keeps its connections after it has left the Service, in ms since 1970. */
+  readonly drainingUntil?: Readonly<Record<string, number>>;
   /** Unready or terminating endpoints that still belong to the Service. They only keep their open connections. */
   readonly draining: readonly Address[];
   /** For sessionAffinity: ClientIP. How long a client keeps its endpoint after its last connection. */

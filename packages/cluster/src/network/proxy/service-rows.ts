@@ -9,6 +9,8 @@ export interface TableContext {
   readonly nodeAddresses: ReadonlyMap<string, string>;
   /** The node of each pod, by the pod's address. */
   readonly nodeOfPod?: ReadonlyMap<string, string>;
+  /** See `ProxyRow`. */
+  readonly drainingUntil?: ReadonlyMap<string, number>;
   /** Whether LoadBalancer Services are also served on 127.0.0.1 with their own port. */
   readonly loopbackLoadBalancer: boolean;
 }
@@ -33,6 +35,7 @@ export function serviceRows(service: Service, slices: readonly EndpointSlice[], 
         ...backendsOf(service, port, slices),
         ...(affinitySeconds !== undefined && { affinitySeconds }),
         ...(nodeOfPod && { nodeOfPod }),
+        ...(context.drainingUntil?.size ? { drainingUntil: Object.fromEntries(context.drainingUntil) } : {}),
       },
     ];
   });

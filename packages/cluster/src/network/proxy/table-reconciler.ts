@@ -11,12 +11,16 @@ import { hasLocalTrafficPolicy, serviceRows } from "./service-rows.ts";
 
 export type PostRows = (rows: readonly ProxyRow[], removed: readonly string[]) => void;
 
+/** With this, a pod that leaves a Service says until when it still serves its open connections. */
+const DRAINING_UNTIL_ANNOTATION = "coracle.dev/draining-until";
+
 /** Follows Services, slices and nodes. Sends only the rows that have changed, many in one batch. */
 export class TableReconciler {
   readonly #services = new Map<string, Service>();
   readonly #slices = new SliceIndex((key) => this.#markDirty(key));
   readonly #nodeAddresses = new Map<string, readonly string[]>();
   readonly #nodeOfPod = new Map<string, string>();
+  readonly #drainingUntil = new Map<string, number>();
   readonly #postedRowsByService = new Map<string, readonly ProxyRow[]>();
   readonly #dirtyServices = new Set<string>();
   readonly #loopbackLoadBalancer: boolean;
@@ -32,7 +36,10 @@ export class TableReconciler {
   follow(registry: Pick<Registry, "subscribe">, alsoNotify: (change: Change<Service>) => void): () => void {
     const stops = [
       registry.subscribe("nodes", (change) => this.#onNodeChange(change)),
-      registry.subscribe("pods", (change) => this.#onPodChange(change)),
+      registry.subscribe("pods", (change) => {
+        this.#onPodChange(change);
+        this.#onDrainChange(change);
+      }),
       registry.subscribe("endpointslices.discovery.k8s.io", (change: Change<EndpointSlice>) =>
         this.#slices.apply(change),
       ),
@@ -71,6 +78,7 @@ export class TableReconciler {
     const context = {
       nodeAddresses: new Map(addressNodePairs),
       nodeOfPod: this.#nodeOfPod,
+      drainingUntil: this.#drainingUntil,
       loopbackLoadBalancer: this.#loopbackLoadBalancer,
     };
     return service ? serviceRows(service, this.#slices.of(key), context) : [];
@@ -98,6 +106,15 @@ export class TableReconciler {
     if (node) this.#nodeOfPod.set(podIP, node);
     else this.#nodeOfPod.delete(podIP);
     for (const [key, service] of this.#services) if (hasLocalTrafficPolicy(service)) this.#markDirty(key);
+  }
+
+  #onDrainChange({ type, object: { metadata, status } }: Change<Pod>): void {
+    const until =
+      (type !== "DELETED" && Date.parse(metadata.annotations?.[DRAINING_UNTIL_ANNOTATION] ?? "")) || undefined;
+    if (!status?.podIP || this.#drainingUntil.get(status.podIP) === until) return;
+    if (until) this.#drainingUntil.set(status.podIP, until);
+    else this.#drainingUntil.delete(status.podIP);
+    for (const key of this.#services.keys()) if (key.startsWith(`${metadata.namespace}/`)) this.#markDirty(key);
   }
 
   #markDirty(key: string): void {

@@ -35,7 +35,7 @@ export class TcpPort {
    * connections open. But a Service such as `role=master` selects pods by their current role. A client that stays
    * connected to a demoted primary would still send writes, which are refused, or worse, read stale data. After a
    * reset, the client connects again and reaches the new primary. Pods that are only unready or terminating stay in the
-   * slices and keep their connections while they drain.
+   * slices and keep their connections while they drain. So does a pod that has announced a drain.
    */
   update(row: ProxyRow): void {
     this.#row = row;
@@ -45,13 +45,15 @@ export class TcpPort {
 
   /** Must be called when the Service is gone. */
   end(): void {
-    this.#row = { ...this.#row, endpoints: [], draining: [] };
+    this.#row = { ...this.#row, endpoints: [], draining: [], drainingUntil: {} };
     for (const endpoint of [...this.#abortsByEndpoint.keys()]) this.#resetIfRemoved(endpoint);
   }
 
   #resetIfRemoved(endpoint: string): void {
-    if (this.#hasEndpoint(endpoint)) return;
-    for (const abort of [...(this.#abortsByEndpoint.get(endpoint) ?? [])]) abort();
+    if (this.#hasEndpoint(endpoint) || !this.#abortsByEndpoint.has(endpoint)) return;
+    const until = this.#row.drainingUntil?.[endpoint.slice(0, endpoint.lastIndexOf(":"))] ?? 0;
+    if (Date.now() < until) setTimeout(() => this.#resetIfRemoved(endpoint), DRAIN_MS).unref();
+    else for (const abort of [...(this.#abortsByEndpoint.get(endpoint) ?? [])]) abort();
   }
 
   #hasEndpoint(endpoint: string): boolean {

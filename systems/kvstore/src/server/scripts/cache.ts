@@ -1,6 +1,7 @@
 /**
  * The scripts that this member has compiled, by checksum: those that it has run, and those that clients have loaded
- * (loaded.ts). After a failover, the new primary only knows the loaded ones.
+ * (loaded.ts). After a failover, the new primary only knows the loaded ones. After a switchover it also
+ * knows those that ran last.
  */
 import { MAX_NODES } from "../../lua/ast.ts";
 import { LuaError } from "../../lua/values.ts";
@@ -17,6 +18,8 @@ export class ScriptCache {
   readonly #scripts = new Map<string, Script>();
   /** The last of `#scripts`. Clients often send one script many times, and comparing it costs less than its SHA-1. */
   #latest: Script | undefined;
+  /** The sources from the last primary, by checksum. They are compiled when they are called. */
+  #inherited = new Map<string, Buffer>();
   #sizeBytes = 0;
   #astNodes = 0;
 
@@ -29,18 +32,32 @@ export class ScriptCache {
     return [...this.#scripts.values()].reverse();
   }
 
+  recentSources(maxBytes: number): readonly Buffer[] {
+    const unused = [...this.#inherited].filter(([sha]) => !this.#scripts.has(sha)).map(([, source]) => source);
+    let sizeBytes = 0;
+    return [...this.recent.map(({ source }) => source), ...unused].filter(({ length }) => {
+      const fits = sizeBytes + length <= maxBytes;
+      if (fits) sizeBytes += length;
+      return fits;
+    });
+  }
+
+  inherit(sources: readonly Buffer[]): void {
+    this.#inherited = new Map(sources.map((source) => [shaOf(source), source]));
+  }
+
   isCached(sha: string): boolean {
     return this.#scripts.has(sha);
   }
 
   has(word: string, parts: ReadablePartsTable): boolean {
     const sha = word.toLowerCase();
-    return this.#scripts.has(sha) || loadedSource(parts, sha) !== undefined;
+    return this.#scripts.has(sha) || this.#inherited.has(sha) || loadedSource(parts, sha) !== undefined;
   }
 
   find(word: string, parts: ReadablePartsTable): Script | undefined {
     const sha = word.toLowerCase();
-    return this.#getAndTouch(sha) ?? this.#compileStored(loadedSource(parts, sha));
+    return this.#getAndTouch(sha) ?? this.#compileStored(this.#inherited.get(sha) ?? loadedSource(parts, sha));
   }
 
   /** Returns the cached script, or compiles it. Returns an error if the source does not compile. */
@@ -67,6 +84,7 @@ export class ScriptCache {
 
   clear(): void {
     this.#scripts.clear();
+    this.#inherited.clear();
     this.#latest = undefined;
     this.#sizeBytes = 0;
     this.#astNodes = 0;

@@ -17,6 +17,12 @@ export class ClientState {
   followsRedirects = false;
   /** Whether the client knows that this member is a replica, and has not come here by mistake (redirects.ts). */
   hasChosenReplica = false;
+  /** Whether it has sent one of `MEMBER_COMMANDS` (redirects.ts). */
+  knowsMembers = false;
+  /** Whether its connection comes through a former primary (../switchover). */
+  isRelayed = false;
+  /** When the current command began to block, perhaps at a former primary. */
+  blockedSince: number | undefined;
   /** The disconnect makes it ask for the role again. StackExchange.Redis would otherwise ask up to a minute later. */
   endsAtPromotion = false;
   /** Whether the client's reads, except TOUCH, don't count as uses of their keys. */

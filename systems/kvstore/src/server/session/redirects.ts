@@ -9,10 +9,11 @@
  * | is any other                              | `MOVED 0 address`    | ends                            |
  *
  * The last kind does not understand MOVED, and would ask the same member for ever. After a disconnect it connects
- * again, and the Service or Sentinel leads it to the primary.
+ * again, and the Service or Sentinel leads it to the primary. In a planned switchover it is not refused at all, but
+ * relayed (../switchover).
  */
 import { type Reply, ReplyError } from "../../reply.ts";
-import { checkPrimary, NO_PRIMARY } from "../access.ts";
+import { checkPrimary, NO_PRIMARY, redirectToPrimary, UNBLOCKED } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";
 import type { Call, OnReplies } from "./call.ts";
 import { isSubscribed } from "./channels.ts";
@@ -29,6 +30,27 @@ export const TO_PRIMARY = "MOVED 0 ";
 const WAITS_FOR_PROMOTION = /^SE\.Redis/;
 /** It subscribes to this at every member, after an optional prefix, on a connection that does not ask for the role. */
 const CONFIGURATION_CHANNEL = Buffer.from("__Booksleeve_MasterChanged");
+
+/** Only kvstore's tools and operators send these. They mean the member that they have addressed, and follow MOVED. */
+export const MEMBER_COMMANDS = new Set(["status", "failover", "snapshot", "archive", "import", "replacement"]);
+
+/** Libraries connect again after this error. They expect CLUSTERDOWN only from a Redis Cluster. */
+const READONLY = new ReplyError(
+  "READONLY You can't write against a read only replica. There is no primary now; try again",
+);
+
+/** Whether the client takes this server for a single Redis, as far as it has shown. */
+export const isPlainClient = ({ client, server }: Session): boolean =>
+  !client.followsRedirects && !client.knowsMembers && !activeShards(server.backend);
+
+/** Call this for each of `MEMBER_COMMANDS`. A relay would end before a backup does, so its client must come directly. */
+export function onMemberCommand({ client, server: { backend } }: Session, name: string): ReplyError | undefined {
+  client.knowsMembers = true;
+  return client.isRelayed && name !== "status" ? redirectToPrimary(backend, backend.log.status().primary) : undefined;
+}
+
+const isToldReadonly = (session: Session, message: string): boolean =>
+  message.startsWith("CLUSTERDOWN ") && session.server.backend.mayBeTakenForPrimary === true && isPlainClient(session);
 
 /**
  * Whether this error ends the connection: `instead` of being sent, or `after` it.
@@ -51,7 +73,8 @@ export function disconnectFor(session: Session, { message }: ReplyError, call: C
     }
   }
   if (library !== "" && server.backend.isSettling) return "instead";
-  return message.startsWith("MOVED ") ? "after" : undefined;
+  if (client.isRelayed && message === UNBLOCKED.message) return "instead";
+  return message.startsWith("MOVED ") || isToldReadonly(session, message) ? "after" : undefined;
 }
 
 function wantsReplica({ client, server }: Session, call: Call): boolean {
@@ -75,6 +98,7 @@ export function nameSuccessor(backend: Backend, replies: readonly Reply[], answe
 /** Without shards: puts a redirection into the form, and gives it the address, that this client can use. */
 export function redirectionFor(session: Session, error: ReplyError): ReplyError {
   const { backend } = session.server;
+  if (isToldReadonly(session, error.message)) return READONLY;
   if (!error.message.startsWith(TO_PRIMARY) || activeShards(backend)) return error;
   const { primary } = backend.log.status();
   const external = session.origin.isExternal && primary && session.addressOf(primary);

@@ -25,14 +25,17 @@ export function deniedSubscribers(sessions: readonly Session[], user: User): rea
 const checkedBy = new WeakMap<Session, User>();
 
 /** For changes that were made on another member: ends the connections that get data without asking for it. */
-export function disconnectRevoked({ sessions, users, monitors, connectionOf }: ServerContext): void {
-  for (const session of sessions()) {
-    const { client } = session;
-    const isListening = subscriptionCount(session) > 0 || monitors.has(session) || client.tracking;
-    if (client.user === DEFAULT_USER || !isListening) continue;
-    const user = unlessDamaged(() => users.find(client.user));
-    if (user && (user === checkedBy.get(session) || deniedSubscribers([session], user).length === 0))
-      checkedBy.set(session, user);
-    else connectionOf(session)?.destroy();
-  }
+export function disconnectRevoked({ sessions }: ServerContext): void {
+  for (const session of sessions()) disconnectIfRevoked(session);
+}
+
+export function disconnectIfRevoked(session: Session): void {
+  const { users, monitors, connectionOf } = session.server;
+  const { client } = session;
+  const isListening = subscriptionCount(session) > 0 || monitors.has(session) || client.tracking;
+  if (client.user === DEFAULT_USER || !isListening) return;
+  const user = unlessDamaged(() => users.find(client.user));
+  if (user && (user === checkedBy.get(session) || deniedSubscribers([session], user).length === 0))
+    checkedBy.set(session, user);
+  else connectionOf(session)?.destroy();
 }

@@ -1,4 +1,5 @@
 /** The MULTI and WATCH state of a session. */
+import { EMPTY } from "../../buffers.ts";
 import type { ReplyError } from "../../reply.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
 import type { User } from "../acl/user.ts";
@@ -120,6 +121,12 @@ export class Transaction {
     this.#watchedBytes += 2 * key.length + 4 * ARGUMENT_BYTES;
     this.#watchers.add(id, this.#watch);
     return true;
+  }
+
+  /** For keys that were watched at a former primary. A change may have gone unseen since, so EXEC must fail. */
+  watchLostKeys(): void {
+    this.watch(EMPTY, EMPTY, 0);
+    this.#watch.hasChanged = true;
   }
 
   unwatch(): void {

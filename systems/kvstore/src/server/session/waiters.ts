@@ -85,9 +85,11 @@ export class Waiters implements Omit<BlockedClients, "touched"> {
   wait(call: WaitingCall): Promise<Reply> {
     return new Promise((resolve) => {
       const keyIds = [...new Set(call.keys.map((key) => keyIdOf(call.session.database, key)))];
-      const timer =
-        call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.timeoutReply), call.timeoutMs).unref() : undefined;
       const startedAt = performance.now();
+      call.session.client.blockedSince ??= startedAt;
+      const leftMs = Math.max(1, call.timeoutMs - Math.floor(startedAt - call.session.client.blockedSince));
+      const timer =
+        call.timeoutMs > 0 ? setTimeout(() => this.#end(waiter, call.timeoutReply), leftMs).unref() : undefined;
       const done = (reply: Reply): void => {
         call.session.client.waited(performance.now() - startedAt);
         clearTimeout(timer);

@@ -1,0 +1,104 @@
+/**
+ * The time after a switchover in which the former primary relays clients. Nothing tells a pod when all nodes have
+ * updated a Service, so the first half only waits for that. In the second, connections are closed at harmless moments.
+ */
+import type { Duplex } from "node:stream";
+import { setImmediate as afterInput } from "node:timers/promises";
+import { pause } from "@coracle/base/async";
+import { type Session, stopMessages } from "../session/session.ts";
+import { saveSession } from "./moved-session.ts";
+import { Relay } from "./relay.ts";
+import type { Tunnel } from "./tunnel.ts";
+
+/** A connection, as a switchover needs it. */
+export interface MovableConnection {
+  readonly session: Session;
+  /** Whether a command is under way that will end by itself, unlike a blocked one. */
+  readonly isExecuting: boolean;
+  /** Whether all requests are answered, and no transaction has begun. */
+  readonly isAtRest: boolean;
+  /** Goes on after `Switchover.park`. */
+  resume(): void;
+  /** Gives up the socket, with the requests that were read from it. Undefined if those can't be sent again. */
+  detach(): { readonly socket: Duplex; readonly unanswered: readonly Buffer[] } | undefined;
+  retire(): void;
+  destroy(): void;
+}
+
+const CHECK_MS = 50;
+/** A client that the Service still leads here is not sent away more often than this. */
+const MIN_RELAY_MS = 1000;
+/** How long a client may take to come back, and so to show that the Service still leads here. */
+const RECONNECT_MS = 500;
+/** For the replies that are due when the time is up. */
+const LAST_REPLIES_MS = 2000;
+const MAX_SESSION_BYTES = 2 * 1024 * 1024;
+
+export class Drain {
+  readonly #tunnel: Tunnel;
+  readonly #relays = new Set<Relay>();
+  readonly #closesFrom: number;
+  #endsAt: number;
+  #endsWhenUnused = false;
+
+  constructor(tunnel: Tunnel, durationMs: number) {
+    this.#tunnel = tunnel;
+    this.#closesFrom = performance.now() + durationMs / 2;
+    this.#endsAt = performance.now() + durationMs;
+  }
+
+  /** Returns whether the connection is relayed from now on. */
+  add(connection: MovableConnection): boolean {
+    const { session } = connection;
+    if (this.#tunnel.isClosed || session.transaction.sizeBytes > MAX_SESSION_BYTES) return false;
+    const saved = Buffer.from(JSON.stringify(saveSession(session)));
+    const detached = saved.length <= MAX_SESSION_BYTES && connection.detach();
+    if (!detached) return false;
+    stopMessages(session);
+    session.transaction.end();
+    const closesFrom = Math.max(this.#closesFrom, performance.now() + MIN_RELAY_MS);
+    this.#relays.add(new Relay(detached.socket, detached.unanswered, this.#tunnel.open(saved), closesFrom));
+    return true;
+  }
+
+  /** For a member that is stopping: ends by this time, or once no client comes any more. */
+  hurry(deadline: number): void {
+    this.#endsAt = Math.min(this.#endsAt, deadline);
+    this.#endsWhenUnused = true;
+  }
+
+  /** Resolves when no more clients should be added. Calls `onHalfTime` once, unless it ends before. */
+  async run(onHalfTime: () => void): Promise<void> {
+    let usedAt: number | undefined;
+    while (!this.#tunnel.isClosed && performance.now() < this.#endsAt) {
+      const now = await this.#check();
+      if (now < this.#closesFrom) continue;
+      if (usedAt === undefined) onHalfTime();
+      if (usedAt === undefined || this.#relays.size > 0) usedAt = now;
+      if (this.#endsWhenUnused && now - usedAt >= RECONNECT_MS) return;
+    }
+  }
+
+  /** Ends the connections that never came to rest. */
+  async close(): Promise<void> {
+    const deadline = performance.now() + LAST_REPLIES_MS;
+    while (this.#relays.size > 0 && performance.now() < deadline) {
+      // Again and again, since a command may have been about to block.
+      for (const relay of this.#relays) relay.retire();
+      await this.#check();
+    }
+    this.#tunnel.close();
+  }
+
+  async #check(): Promise<number> {
+    await pause(CHECK_MS);
+    // After a wait for the CPU, timers run before the sockets are read, and every client would seem quiet.
+    await afterInput();
+    const now = performance.now();
+    for (const relay of this.#relays) {
+      if (relay.isClosed) this.#relays.delete(relay);
+      else relay.closeIfQuiet(now);
+    }
+    return now;
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Pipes a client's connection to the new primary, and closes it when the client is least likely to notice. A library
+ * that finds its connection closed between two commands opens another. One that waits for a reply reports an error.
+ */
+import type { Duplex } from "node:stream";
+import type { TunnelStream } from "./tunnel.ts";
+
+/** After such a pause, a client is not in the middle of a series of commands. */
+const QUIET_MS = 20;
+/** A client that makes no such pause for this long is disconnected together with its next reply. */
+const MAX_WAIT_FOR_QUIET_MS = 1000;
+/** For a client that keeps its side open. */
+const LINGER_MS = 1000;
+
+export class Relay {
+  readonly #client: Duplex;
+  readonly #primary: TunnelStream;
+  readonly #closesFrom: number;
+  #restingSince: number | undefined;
+  #isEnding = false;
+
+  /** `closesFrom` is a time of `performance.now()`. */
+  constructor(client: Duplex, unanswered: readonly Buffer[], primary: TunnelStream, closesFrom: number) {
+    this.#client = client;
+    this.#primary = primary;
+    this.#closesFrom = closesFrom;
+    primary.on("data", (chunk) => client.writableEnded || client.write(chunk) || primary.pause());
+    primary.on("drain", () => client.resume());
+    primary.on("rest", () => this.#onRest());
+    primary.on("end", () => this.#close());
+    primary.on("close", () => this.#close());
+    client.on("data", (chunk) => this.#forward(chunk));
+    client.on("drain", () => primary.resume());
+    client.on("end", () => primary.end());
+    client.on("close", () => primary.destroy());
+    // After two switchovers in a row, the client is another member's relay.
+    client.on("retire", () => this.retire());
+    client.resume();
+    for (const chunk of unanswered) this.#forward(chunk);
+    if (client.readableEnded) primary.end();
+  }
+
+  get isClosed(): boolean {
+    return this.#client.destroyed || this.#client.writableFinished;
+  }
+
+  closeIfQuiet(now: number): void {
+    if (now >= this.#closesFrom && now - (this.#restingSince ?? now) >= QUIET_MS) this.#close();
+  }
+
+  /** Forwards no more requests. The primary answers those that it has, so none is carried out without a reply. */
+  retire(): void {
+    this.#isEnding = true;
+    this.#primary.retire();
+  }
+
+  #forward(chunk: Buffer): void {
+    if (this.#isEnding || chunk.length === 0) return;
+    this.#restingSince = undefined;
+    if (!this.#primary.write(chunk)) this.#client.pause();
+  }
+
+  #onRest(): void {
+    if (this.#primary.readableLength + this.#primary.writableLength > 0) return;
+    const now = performance.now();
+    this.#restingSince ??= now;
+    if (now >= this.#closesFrom + MAX_WAIT_FOR_QUIET_MS) this.#close();
+  }
+
+  #close(): void {
+    this.#isEnding = true;
+    this.#primary.destroy();
+    if (this.#client.writableEnded) return;
+    this.#client.resume().end(() => setTimeout(() => this.#client.destroy(), LINGER_MS).unref());
+  }
+}
