@@ -55,6 +55,11 @@ export class Progress {
     this.#done = done;
   }
 
+  /** Leaves the work so far out of the rate, since an earlier attempt has done it. */
+  restartRate(): void {
+    if (this.#size) this.begin(this.#step, { ...this.#size, done: this.#done });
+  }
+
   /** A lower-case phrase, without a full stop. */
   get line(): string {
     const number = this.#steps.indexOf(this.#step) + 1;

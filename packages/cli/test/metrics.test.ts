@@ -20,6 +20,15 @@ it("warns of a primary of kvstore that refuses writes, but not of replicas, whic
   ]);
 });
 
+it("warns once of a store that could not be restored in place, with the largest shortfall", async () => {
+  const { details } = JSON.parse(readFileSync(`${root}/systems/kvstore/package.json`, "utf8")).coracle;
+  const raw = async ({ path }) => `kvstore_restore_shortfall_bytes ${Number(/db-(\d)/.exec(path)?.[1]) * 2 ** 20}`;
+  const pods = ["db-0", "db-1", "db-2"].map((name) => pod(name, {}));
+  expect(await metricWarningsOf(details, pods, { raw })).toEqual([
+    expect.stringContaining("Enlarge the volume of db-1, db-2 by at least 2.0 MiB."),
+  ]);
+});
+
 it("metrics are fetched over HTTPS if a probe of the same port uses HTTPS", async () => {
   const pods = [
     pod("plain", { readinessProbe: { httpGet: { port: 8090 } } }),

@@ -30,7 +30,7 @@ export const save: BackupModule["save"] = async (context, { parent, allowMissing
         let copied = 0;
         const onBytes = (count: number): void => {
           copied += count;
-          progress.step = `copying the keys, ${humanBytes(copied)} so far`;
+          progress.begin(`copying the keys, ${humanBytes(copied)} so far`);
         };
         onBytes(0);
         return backup({ target, dir, keep: 1, fromReplica: true, allowMissingSlots, onBytes });

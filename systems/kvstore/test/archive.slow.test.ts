@@ -7,7 +7,7 @@ import { eventually, tempDir, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ContentDigest } from "../src/archive/content.ts";
 import { backupSystemAt } from "../src/archive/system.ts";
-import { stageRestore } from "../src/backup/replace.ts";
+import { stageRestore } from "../src/backup/upload.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { moment, startArchive, stringsIn, systemOf } from "./support/archive.ts";
@@ -91,7 +91,10 @@ describe("without shards", () => {
     await using store = await ShardedStore.create({ shards: 1 });
     await using client = await connectTo(await store.primary(0));
     await client.call("SET", "old", "1");
-    const commit = await stageRestore(client, async (send) => void (await send("PART", ["new", "", "2"])));
+    const { commitCommand: commit } = await stageRestore(
+      client,
+      async (send) => void (await send("PART", ["new", "", "2"])),
+    );
     await using archive = await startArchive(store);
     const beforeMs = await moment();
     await client.call(...commit);

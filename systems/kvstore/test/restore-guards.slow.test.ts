@@ -55,7 +55,7 @@ it.each(["kvstore", "rdb"] as const)(
     await call("CONFIG", "SET", "maxmemory", "5kb", "maxmemory-policy", "allkeys-lru");
     await expect(restore(options)).rejects.toThrow(/need about 9\.9\dK, and maxmemory is 5\.00K.*Nothing was changed/);
     expect(await call("DBSIZE")).toBe(0);
-    expect(describeRestore(await restore({ ...options, isForced: true }))).toContain("are there");
+    expect(describeRestore(await restore({ ...options, isForced: true }))).toContain("some would be evicted");
     await call("CONFIG", "SET", "maxmemory", "11kb");
     expect((await restore(options)).verified).toBe(10);
   },
@@ -76,7 +76,7 @@ it("a restore waits until the store takes writes", async () => {
   const target = { ...solo.target, port: (await group.start("kvstore-0")).replica.server.port };
   const progress = new RestoreProgress();
   const restored = restore({ ...options, target, progress, waitMs: 60_000 });
-  await until(() => progress.step.startsWith("waiting for kvstore"), "the restore to wait");
+  await until(() => progress.line.startsWith("waiting for kvstore"), "the restore to wait");
   await group.start("kvstore-1");
   expect((await restored).verified).toBe(10);
 });

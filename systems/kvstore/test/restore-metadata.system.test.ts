@@ -2,7 +2,9 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { backup } from "../src/backup/backup.ts";
-import { sendBackup, stageRestore } from "../src/backup/replace.ts";
+import { backupContent } from "../src/backup/backup-file.ts";
+import { sendContent } from "../src/backup/content.ts";
+import { stageRestore } from "../src/backup/upload.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
@@ -12,13 +14,17 @@ const defineAs = (name: string) => [
   ["function", "load", "replace", `#!lua name=l\nredis.register_function('f', function() return '${name}' end)`],
 ];
 
-it("a restore that is finished on another connection has the backup's users and libraries", async () => {
+it("a restore that is resumed, and finished on another connection, has the backup's users and libraries", async () => {
   await using solo = await startSolo();
   const { port } = solo.server;
   await send(port, ...defineAs("ann"));
   const { file } = await backup({ target: solo.target, dir: join(solo.dir, "backups"), keep: 1 });
   await send(port, ...defineAs("bob"));
   await using uploader = await Client.open(solo.target);
-  await callOnce(solo.target, ...(await stageRestore(uploader, sendBackup(file, Date.now))));
+  const stage = () => stageRestore(uploader, (...args) => sendContent(backupContent(file), ...args));
+  await stage();
+  const { keptParts, commitCommand } = await stage();
+  expect(keptParts).toBeGreaterThan(0);
+  await callOnce(solo.target, ...commitCommand);
   expect(await send(port, ["fcall", "f", "0"], ["acl", "getuser", "bob"])).toEqual(["$3 ann", "$-1"]);
 });

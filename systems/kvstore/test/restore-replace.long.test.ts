@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/backup/backup.ts";
-import { replaceAll, sendBackup } from "../src/backup/replace.ts";
+import { replaceAll } from "../src/backup/replace.ts";
 import { restore } from "../src/backup/restore.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { readStatus } from "../src/client/status.ts";
@@ -15,6 +15,7 @@ import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { Group, type Member } from "./support/group.ts";
+import { afterParts } from "./support/restore-hooks.ts";
 import { cleanEnv, PROGRAM } from "./support/server-process.ts";
 import { startSolo } from "./support/solo-server.ts";
 
@@ -57,42 +58,40 @@ describe("restore --replace on one server", () => {
     await using solo = await startSolo();
     const target = at(solo.server.port);
     const file = await changedSince(target);
-    let calls = 0;
-    const now = () => {
-      if (++calls === 6) throw new RangeError("in the middle");
-      return Date.now();
-    };
-    await expect(replaceBy(target, file, { now })).rejects.toThrow(
+    const progress = afterParts(6, () => {
+      throw new RangeError("in the middle");
+    });
+    await expect(replaceBy(target, file, { progress })).rejects.toThrow(
       /did not take place: in the middle\. Nothing was changed\.$/,
     );
     expect(await content(target)).toBe("now");
     expect((await readdir(dir)).filter((name) => name.startsWith("replaced"))).toEqual([]);
-    await expect.poll(() => solo.store.staged, SOON).toBeUndefined();
+    await expect.poll(() => solo.store.staged?.isSuspended, SOON).toBe(true);
     const { verified, replaced = "" } = await replaceBy(target, file);
     expect([verified, await content(target)]).toEqual([KEYS, "backup"]);
     await replaceBy(target, replaced);
     expect(await content(target)).toBe("now");
   });
 
-  it("changes nothing when the disk has no room for both the old and the new data", async () => {
-    let [calls, isFull] = [0, false];
+  it("changes nothing when the disk becomes full in the middle", async () => {
+    let isFull = false;
     const disk = { freeBytes: 1e12, refusal: () => (isFull ? "The data disk has room for 0 MiB." : undefined) };
     await using solo = await startSolo({}, { disk });
     const target = at(solo.server.port);
     const file = await changedSince(target);
-    const now = () => {
-      isFull ||= ++calls === 6;
-      return Date.now();
-    };
-    await expect(replaceBy(target, file, { now })).rejects.toThrow(/MISCONF .*room for 0 MiB\. Nothing was changed\.$/);
+    const progress = afterParts(6, () => {
+      isFull = true;
+    });
+    await expect(replaceBy(target, file, { progress })).rejects.toThrow(
+      /MISCONF .*room for 0 MiB\. Nothing was changed\.$/,
+    );
     expect(await content(target)).toBe("now");
-    await expect.poll(() => solo.store.staged, SOON).toBeUndefined();
+    await expect.poll(() => solo.store.staged?.isSuspended, SOON).toBe(true);
   });
 
   it("reports an unknown outcome if the reply to its final step never arrives", async () => {
-    await using solo = await startSolo();
-    const { file } = await backup({ target: at(solo.server.port), dir, keep: 3 });
     const answers = {
+      RESUME: "-ERR unknown subcommand 'RESUME'\r\n",
       BEGIN: "*2\r\n$2\r\nid\r\n:1000\r\n",
       SELECT: "-ERR DB index is out of range\r\n",
       FREEZE: "+OK\r\n",
@@ -108,7 +107,7 @@ describe("restore --replace on one server", () => {
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const target = at((server.address() as AddressInfo).port);
-    await expect(replaceAll({ target, send: sendBackup(file, Date.now), dir, timeoutMs: 1 })).rejects.toMatchObject({
+    await expect(replaceAll({ target, send: async () => undefined, dir, timeoutMs: 1 })).rejects.toMatchObject({
       code: "uncertain",
       message: expect.stringMatching(/Either all of it is there or nothing has changed\./),
     });
@@ -147,7 +146,7 @@ describe("restore --replace on one server", () => {
   });
 
   it("is refused while a connected member runs an earlier version, and names that member", async () => {
-    await using solo = await startSolo();
+    await using solo = await startSolo({}, { clientAddress: () => `127.0.0.1:${solo.server.port}` });
     const target = at(solo.server.port);
     const file = await changedSince(target);
     const replica = { durableIndex: 0, isFull: false, lagEntries: 0, lagBytes: 0, lagMs: 0 };
@@ -227,7 +226,7 @@ describe("restore --replace on three members", () => {
     const isOther = () => primary.replica.store.staged !== undefined && primary.replica.store.staged.id !== String(id);
     await expect.poll(isOther, { ...SOON, interval: 1 }).toBe(true);
     child.kill("SIGKILL");
-    await expect.poll(staged, SOON).toEqual([0, 0, 0]);
+    await expect.poll(() => group.members.every(({ replica }) => replica.store.staged?.isSuspended), SOON).toBe(true);
     expect(await content(target)).toBe("now");
     await expect(slow.call("REPLACEMENT", "FINISH", id, String(KEYS / 2))).rejects.toThrow(/^GONE/);
     await slow[Symbol.asyncDispose]();
@@ -257,16 +256,23 @@ describe("restore --replace on three members", () => {
       await expect.poll(async () => (await group.status())?.role, SOON).toBe("primary");
       return victim?.id ?? "";
     };
-    let calls = 0;
     let victim = Promise.resolve("");
-    const now = () => {
-      if (++calls === 6) victim = killed();
-      return Date.now();
-    };
-    await expect(replaceBy(await primary(), file, { now })).rejects.toThrow(/Nothing was changed\.$/);
+    const progress = afterParts(6, () => {
+      victim = killed();
+    });
+    await expect(replaceBy(await primary(), file, { progress, waitMs: 0 })).rejects.toThrow(/Nothing was changed\.$/);
     await group.start(await victim);
     await expect.poll(inSync, SOON).toBe(IDS.length);
     expect(await content(await primary())).toBe("now");
+    // By itself, it finds the next primary and goes on there.
+    const killing = afterParts(2, () => {
+      victim = killed();
+    });
+    const { notes, replaced = "" } = await replaceBy(await primary(), file, { progress: killing });
+    expect([notes.at(-1), await content(await primary())]).toEqual([expect.stringContaining("went on"), "backup"]);
+    await group.start(await victim);
+    await expect.poll(inSync, SOON).toBe(IDS.length);
+    await replaceBy(await primary(), replaced);
     // Ask through another member, which tells the client where the next primary is.
     const holder = await group.holder();
     const other = group.members.find(({ id }) => id !== holder?.id);

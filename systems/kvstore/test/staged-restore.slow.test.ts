@@ -56,14 +56,24 @@ class Twin {
   done = new Map();
 
   enter(epoch) {
-    if (this.staged?.epoch !== epoch) this.staged = undefined;
+    if (this.staged?.epoch === epoch) return;
+    if (this.staged?.isResumable) this.staged.isSuspended = true;
+    else this.staged = undefined;
+  }
+  resume(id, epoch) {
+    if (!this.staged?.isResumable) this.begin(id, epoch);
+    Object.assign(this.staged, { id, epoch, isResumable: true, isSuspended: false });
+    return [this.staged.parts, ""];
+  }
+  isAt(id, parts) {
+    return this.staged?.id === id && this.staged.parts === parts && !this.staged.isSuspended;
   }
   begin(id, epoch) {
     this.staged = { id, epoch, parts: 0, keys: 0, rows: new Map() };
     return OK;
   }
   add(id, number, pairs) {
-    if (this.staged?.id !== id || this.staged.parts !== number) return "gone";
+    if (!this.isAt(id, number)) return "gone";
     for (const [key, text] of pairs) this.staged.rows.set(key, text);
     this.staged.parts++;
     this.staged.keys += pairs.length;
@@ -71,9 +81,9 @@ class Twin {
   }
   finish(id, parts) {
     if (this.done.has(id)) return this.done.get(id);
-    if (this.staged?.id !== id || this.staged.parts !== parts) return "gone";
+    if (!this.isAt(id, parts)) return "gone";
     this.live = this.staged.rows;
-    this.done.set(id, this.staged.keys);
+    this.done.set(id, this.staged.isResumable ? this.live.size : this.staged.keys);
     this.staged = undefined;
     return this.done.get(id);
   }
@@ -91,6 +101,16 @@ function anyStep(pick, epoch, ids, step) {
       ids.push(`r${step}`);
       return [begin(`r${step}`), (twin) => twin.begin(`r${step}`, epoch)];
     },
+    ...Array(2).fill(() => {
+      ids.push(`r${step}`);
+      return [restoreOperation("resume", `r${step}`), (twin) => twin.resume(`r${step}`, epoch)];
+    }),
+    () => [
+      restoreOperation("suspend", id),
+      (twin) => {
+        if (twin.staged?.id === id) twin.staged.isSuspended = true;
+      },
+    ],
     ...Array(5).fill(() => [
       { add: key },
       (twin) =>
@@ -143,7 +163,7 @@ it.each([1, 3])(
       },
     };
     for (let step = 1; step <= 160; step++) {
-      if (pick(40) === 0) epoch++;
+      if (pick(20) === 0) epoch++;
       twin.enter(epoch);
       const { change, toOperation } = anyStep(pick, epoch, ids, step);
       const next = entry(epoch, step, toOperation(twin));

@@ -7,7 +7,7 @@ import { OPERATIONS } from "../store/operations.ts";
 import { RESTORE_OPERATIONS } from "../store/staged-restore.ts";
 
 const { clear, edit, reap, remove, rewind, slots, swap, take, transaction } = OPERATIONS;
-const { add, addParts, begin, drop, extend, extendPart, finish, perform } = RESTORE_OPERATIONS;
+const { add, addParts, begin, drop, extend, extendPart, finish, perform, resume, suspend } = RESTORE_OPERATIONS;
 
 const codeTest = (...rows: readonly { readonly code: number }[]): ((code: number) => boolean) => {
   const codes = new Set(rows.map(({ code }) => code));
@@ -15,7 +15,7 @@ const codeTest = (...rows: readonly { readonly code: number }[]): ((code: number
 };
 const mayDestroy = codeTest(clear, edit, finish, remove, swap, take, transaction);
 const isHousekeeping = codeTest(reap, rewind, slots);
-const isStaging = codeTest(add, addParts, begin, drop, extend, extendPart, perform);
+const isStaging = codeTest(add, addParts, begin, drop, extend, extendPart, perform, resume, suspend);
 
 /** A burst deletes at least `MIN_BURST_KEYS` within `BURST_MS`, and `BURST_FACTOR` times as many as just before. */
 const MIN_BURST_KEYS = 1000;

@@ -6,6 +6,7 @@ import { basename, join } from "node:path";
 import { readText } from "@coracle/base/text";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { elementsInFile } from "../rdb/files.ts";
+import { type OnBytes, readCounting } from "../read-counting.ts";
 import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
 import { livePartsFilter } from "../store/collections/live-parts.ts";
 import type { Row } from "../store/keyspace.ts";
@@ -100,8 +101,12 @@ export interface CheckedBackup extends CheckedContent {
  * Reads the whole file and checks the checksum of every part, the number of keys, and the SHA-256 in the file beside
  * it, if there is one. Rejects with `bad-snapshot` and the reason if the file is cut short, altered or of another kind.
  */
-export async function checkBackup(file: string, { allowsOneShard = false } = {}): Promise<CheckedBackup> {
-  const content = await checkContent(createReadStream(file), { allowsOneShard }).catch((error: unknown) => {
+export async function checkBackup(
+  file: string,
+  { allowsOneShard = false } = {},
+  onBytes?: OnBytes,
+): Promise<CheckedBackup> {
+  const content = await checkContent(readCounting(file, onBytes), { allowsOneShard }).catch((error: unknown) => {
     throw refused(file, messageOf(error), error);
   });
   const recorded = await recordedSha256(file);
@@ -181,9 +186,9 @@ async function recordedSha256(file: string): Promise<string | undefined> {
 export type BackupRows = { readonly rows: readonly Row[] } | { readonly parts: readonly Row[] };
 
 /** The rows of a file that was checked before, as they are stored, without the remains of removed collections. */
-export async function* backupContent(file: string): AsyncGenerator<BackupRows> {
+export async function* backupContent(file: string, onBytes?: OnBytes): AsyncGenerator<BackupRows> {
   const kept = livePartsFilter();
-  for await (const part of decodeSnapshot(createReadStream(file)))
+  for await (const part of decodeSnapshot(readCounting(file, onBytes)))
     if ("rows" in part) yield part;
     else if ("parts" in part) yield { parts: kept(part.parts) };
 }

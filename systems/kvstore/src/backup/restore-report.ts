@@ -6,7 +6,7 @@ export interface RestoreOutcome {
   readonly keysBefore: number;
   /** How many keys were read back and found equal, without expired ones. */
   readonly verified: number;
-  /** Whether the keys of a backup were only counted, as those of dumps always are. */
+  /** Whether the keys of a backup were only counted, since a primary is too old to read them back. */
   readonly isCounted?: boolean;
   /** The copy of the replaced data; undefined if there was none. */
   readonly replaced: string | undefined;
@@ -16,22 +16,25 @@ export interface RestoreOutcome {
   readonly shard?: number | undefined;
   /** How many slots had no owner before. */
   readonly lostSlots?: number;
+  readonly notes: readonly string[];
 }
 
 export interface RestoreResult extends SourceFacts, RestoreOutcome {
   readonly isDryRun: boolean;
-  readonly notes: readonly string[];
 }
 
 export function describeRestore(result: RestoreResult): string {
   const { skipped = [], risks, notes } = result;
   const leftOut = skipped.length > 0 && `Left out:\n  ${skipped.join("\n  ")}`;
   const lines = result.isDryRun ? plannedLines(result) : doneLines(result);
-  return [...lines, leftOut, ...risks, ...notes].filter(Boolean).join("\n");
+  return [...lines, leftOut, ...uncheckedLines(result.unchecked), ...risks, ...notes].filter(Boolean).join("\n");
 }
 
-export const describeChecked = ({ file, keys }: SourceFacts): string =>
-  `${file}: ${keys} keys in it, and it passes its checks`;
+export const describeChecked = ({ file, keys, unchecked }: SourceFacts): string =>
+  [`${file}: ${keys} keys in it, and it passes its checks`, ...uncheckedLines(unchecked)].join("\n");
+
+const uncheckedLines = (files: readonly string[] = []): string[] =>
+  files.map((file) => `${file} was saved without a checksum (rdbchecksum no), so a damaged value would go unnoticed.`);
 
 const plannedLines = ({ file, keys, keysBefore, shard, lostSlots = 0 }: RestoreResult) => [
   describeChecked({ file, keys }),

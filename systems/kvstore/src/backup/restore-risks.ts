@@ -5,14 +5,17 @@ import { evictionBoundOf } from "../client/eviction-bound.ts";
 import { KvStoreError } from "../errors.ts";
 import { humanBytes } from "../server/info/fields.ts";
 import { without } from "../shards/slot.ts";
+import type { ContentSize } from "./content-size.ts";
 import type { PausedShard } from "./restore-shards.ts";
 import type { RestoreSource } from "./restore-source.ts";
 
-export async function evictionRisks(source: RestoreSource, client: Client, shard?: PausedShard): Promise<string[]> {
+export async function evictionRisks(
+  { sizeBytes }: ContentSize,
+  client: Client,
+  shard?: PausedShard,
+): Promise<string[]> {
   const maxBytes = await evictionBoundOf(client);
-  if (maxBytes === undefined) return [];
-  const { sizeBytes } = await source.measure(shard?.owns);
-  if (sizeBytes <= maxBytes) return [];
+  if (maxBytes === undefined || sizeBytes <= maxBytes) return [];
   return [
     `The keys${shard ? ` of shard ${shard.shard}` : ""} need about ${humanBytes(sizeBytes)}, and maxmemory is ${humanBytes(maxBytes)}, ` +
       "so some would be evicted. Raise MAXMEMORY first.",
@@ -20,11 +23,10 @@ export async function evictionRisks(source: RestoreSource, client: Client, shard
 }
 
 /** For the restore of one shard. A backup of the kind `incomplete` does not record which slots it lacks. */
-export async function missingSlotsRisks(source: RestoreSource, { shard, slots, owns }: PausedShard): Promise<string[]> {
+export function missingSlotsRisks(source: RestoreSource, size: ContentSize, { shard, slots }: PausedShard): string[] {
   const name = basename(source.facts.file);
   const lacksSlots =
-    without(slots, source.backup?.slots ?? slots).length > 0 ||
-    (name.startsWith("incomplete-") && (await source.measure(owns)).keys === 0);
+    without(slots, source.backup?.slots ?? slots).length > 0 || (name.startsWith("incomplete-") && !size.hasKeys);
   return lacksSlots ? [`${name} lacks slots of shard ${shard}. Use a backup of all shards.`] : [];
 }
 

@@ -13,16 +13,17 @@ import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
 import type { ReshardProgress } from "../shards/types.ts";
 import {
   asSentence,
-  type CommitCommand,
   commitRestore,
   freezerOf,
+  type Replaced,
   type ReplaceOptions,
   removeSafetyCopy,
-  saveSafetyCopy,
-  stageRestore,
+  savePresent,
   unchangedError,
 } from "./replace.ts";
+import { RestoreProgress } from "./restore-progress.ts";
 import { planRestore, type RestoreScope, type ShardPlan, shardsToAsk } from "./shards/restore-plan.ts";
+import { compareUploads, stageRestore, type Upload } from "./upload.ts";
 
 export type OwnsKey = (key: Uint8Array) => boolean;
 
@@ -37,8 +38,6 @@ const MAX_ATTEMPTS = 20;
 const RETRY_MS = 250;
 /** Slots that the known owners lack for so many attempts may be lost, and not only in a handover. */
 const ATTEMPTS_BEFORE_LOST = 3;
-/** Bounds the pause of a shard's writers, in case this program ends during it. */
-const MAX_WRITE_PAUSE_MS = 5000;
 
 /**
  * Runs `work` on the shards to restore, while no slot moves. A move that is still copying is given up, and begins again
@@ -89,45 +88,39 @@ export async function countKeysOf(shards: readonly PausedShard[]): Promise<numbe
   return counts.reduce((sum: number, count) => sum + Number(count), 0);
 }
 
-/**
- * Like `replaceAll`. If it rejects with `uncertain`, the message names the shards that have the new keys. A single shard
- * is restored while clients go on, so its writers are paused until `resumeWriters`: they would spoil the comparison.
- */
+/** Like `replaceAll`. If it rejects with `uncertain`, the message names the shards that have the new keys. */
 export async function replaceInShards(
   shards: readonly PausedShard[],
   sendOf: (owns: OwnsKey) => ReplaceOptions["send"],
-  { target, dir, shard: only }: Pick<ReplaceOptions, "target" | "dir"> & RestoreScope,
-): Promise<string | undefined> {
+  options: Omit<ReplaceOptions, "send"> & RestoreScope,
+): Promise<Replaced> {
+  const { target, dir, shard: only, progress = new RestoreProgress() } = options;
   let safetyCopy: string | undefined;
-  let commitCommands: readonly CommitCommand[];
+  let uploads: readonly Upload[];
   try {
-    commitCommands = await allSettledOrThrow(
-      shards.map(async ({ client, owns, adopts }) => [
-        ...(await stageRestore(client, sendOf(owns))),
-        ...(adopts ? [adopts.epoch, ...adopts.slots.flat()].map(String) : []),
-      ]),
-    );
-    if (only !== undefined) await keepSettings(shards[0] as PausedShard, commitCommands[0] as CommitCommand);
+    uploads = await allSettledOrThrow(shards.map(({ client, owns }) => stageRestore(client, sendOf(owns), options)));
+    await compareUploads(uploads, progress);
+    if (only !== undefined) await keepSettings(uploads[0] as Upload);
     const mayLackSlots = only !== undefined || shards.some(({ adopts }) => adopts);
-    const freezers = shards.map(({ client }, i) => freezerOf(client, commitCommands[i] as CommitCommand));
-    await whileFrozen(dir === false ? [] : freezers, async () => {
-      safetyCopy = (await countKeysOf(shards)) > 0 ? await saveSafetyCopy(target, dir, mayLackSlots) : undefined;
+    await whileFrozen(dir === false ? [] : uploads.map(freezerOf), async () => {
+      safetyCopy = await savePresent(await countKeysOf(shards), options, mayLackSlots);
     });
-    if (only !== undefined) await shards[0]?.client.call("CLIENT", "PAUSE", String(MAX_WRITE_PAUSE_MS), "WRITE");
   } catch (error) {
     await removeSafetyCopy(safetyCopy);
     throw unchangedError(error);
   }
   const outcomes = await Promise.allSettled(
-    shards.map(({ shard, client }, i) => {
-      const commitCommand = commitCommands[i] as CommitCommand;
+    shards.map(({ shard, client, adopts }, i) => {
+      const adoption = adopts ? [adopts.epoch, ...adopts.slots.flat()].map(String) : [];
+      const commitCommand = [...(uploads[i] as Upload).commitCommand, ...adoption];
       return commitRestore(client, commitCommand, async () =>
         callOnce(await currentPrimary(target, shard), ...commitCommand),
       );
     }),
   );
   const [failure] = outcomes.filter((outcome) => outcome.status === "rejected");
-  if (!failure) return safetyCopy;
+  const keys = outcomes.reduce((sum, outcome) => sum + (outcome.status === "fulfilled" ? outcome.value : 0), 0);
+  if (!failure) return { keys, uploads, safetyCopy };
   const states = outcomes.map(stateOf);
   if (states.some((state) => state !== "unchanged")) throw incompleteError(shards, states, failure.reason, safetyCopy);
   await removeSafetyCopy(safetyCopy);
@@ -135,11 +128,9 @@ export async function replaceInShards(
 }
 
 /** A server that does not know the subcommand does not share its settings either. */
-async function keepSettings({ client }: PausedShard, [, , id = ""]: CommitCommand): Promise<void> {
+async function keepSettings({ client, id }: Upload): Promise<void> {
   await client.call("REPLACEMENT", "SINGLE-SHARD", id).catch(unlessUnknown);
 }
-
-export const resumeWriters = ({ primary }: PausedShard): Promise<unknown> => callOnce(primary, "CLIENT", "UNPAUSE");
 
 async function currentPrimary(target: Target, shard: number): Promise<Target> {
   const found = (await readLayout(target))?.shards.find((layout) => layout.shard === shard);
@@ -147,7 +138,7 @@ async function currentPrimary(target: Target, shard: number): Promise<Target> {
   return primaryTarget(target, found);
 }
 
-function stateOf(outcome: PromiseSettledResult<void>): string {
+function stateOf(outcome: PromiseSettledResult<unknown>): string {
   if (outcome.status === "fulfilled") return "restored";
   return outcome.reason instanceof KvStoreError && outcome.reason.code === "uncertain" ? "unknown" : "unchanged";
 }

@@ -1,17 +1,11 @@
-/** What a restore loads: a checked backup, or checked dumps of Redis. `owns` picks the keys of one shard. */
-import { createReadStream } from "node:fs";
+/** What a restore loads: a checked backup, or checked dumps of Redis (dump-source.ts). */
 import { dirname } from "node:path";
-import { type Client, countKeys } from "../client/client.ts";
-import type { SnapshotRows } from "../rdb/content.ts";
-import { DEFAULT_REQUEST_LIMITS } from "../resp/limits.ts";
+import { type OnBytes, readCounting } from "../read-counting.ts";
 import { collectionIdIn } from "../store/collections/head.ts";
 import { collectionIdOf, isSystemRow } from "../store/collections/parts.ts";
-import { ROW_BYTES, rowBytes } from "../store/size-counter.ts";
 import { isExpired } from "../store/value.ts";
-import type { BackupRows, CheckedBackup } from "./backup-file.ts";
-import { type CheckedDumps, sendDumps } from "./from-redis.ts";
-import { type ReplaceOptions, sendBackup, sendContent } from "./replace.ts";
-import { beginComparison } from "./restore-compare.ts";
+import { type BackupRows, backupContent, type CheckedBackup, newestWithKeys } from "./backup-file.ts";
+import { type Batch, buildCommand } from "./content.ts";
 import type { OwnsKey } from "./restore-shards.ts";
 import { systemRows } from "./shards/merge.ts";
 import { keysIn } from "./snapshot-keys.ts";
@@ -23,92 +17,76 @@ export interface SourceFacts {
   readonly sha256?: string;
   /** What is left out of a dump of Redis. */
   readonly skipped?: readonly string[];
+  /** The dumps that have no checksum. */
+  readonly unchecked?: readonly string[];
 }
 
-export interface RestoreSource {
+export interface RestoreSource extends Disposable {
   readonly facts: SourceFacts;
+  readonly notes: readonly string[];
   readonly dir: string;
   /** Absent for dumps. */
   readonly backup?: CheckedBackup;
-  send(owns?: OwnsKey): ReplaceOptions["send"];
-  /** Reads everything once more. The size is what counts towards `maxmemory`; for dumps it is an estimate. */
-  measure(owns?: OwnsKey): Promise<{ readonly keys: number; readonly sizeBytes: number }>;
-  /** Resolves once later writes don't matter. The returned function resolves with the number of keys read back. */
-  beginReadBack(client: Client, owns?: OwnsKey): Promise<() => Promise<number>>;
+  /** Keys that have expired by then are left out. */
+  readonly timeMs: number;
+  readonly isSorted: boolean;
+  /** What `onBytes` adds up to. */
+  readonly sizeBytes: number;
+  /** The same batches each time. `owns` picks the keys of one shard. */
+  content(owns: OwnsKey | undefined, onBytes: OnBytes): AsyncIterable<Batch>;
 }
 
-export function backupSource(backup: CheckedBackup, now: () => number): RestoreSource {
-  const { file, hasDatabases, hasShardsFormat } = backup;
-  const rowsOf = (owns?: OwnsKey) => (owns ? keysOfShard(file, owns) : keysIn(createReadStream(file)));
+export async function backupSource(backup: CheckedBackup, timeMs: number): Promise<RestoreSource> {
+  const { file, keys, sizeBytes } = backup;
+  const dir = dirname(file);
   return {
-    facts: backup,
-    dir: dirname(file),
-    backup,
-    send: (owns) =>
-      owns
-        ? sendContent(() => contentOfShard(backup, owns), now)
-        : sendBackup(file, now, hasDatabases, hasShardsFormat),
-    async measure(owns) {
-      let [keys, sizeBytes] = [0, 0];
-      const time = now();
-      for await (const part of rowsOf(owns)) {
-        if ("header" in part) continue;
-        const rows = "rows" in part ? part.rows.filter(({ stored }) => !isExpired(stored, time)) : part.parts;
-        if ("rows" in part) keys += rows.length;
-        for (const { key, stored } of rows) sizeBytes += rowBytes(key, stored.length);
-      }
-      return { keys, sizeBytes };
+    ...{ facts: backup, dir, backup, timeMs, isSorted: true, sizeBytes },
+    notes: keys === 0 ? [await emptinessNote(dir)] : [],
+    async *content(owns, onBytes) {
+      if (!owns) yield* probesFor(backup);
+      yield* withoutExpired(owns ? contentOfShard(backup, owns, onBytes) : backupContent(file, onBytes), timeMs);
     },
-    beginReadBack: (client, owns) => beginComparison(client, () => rowsOf(owns), now),
+    [Symbol.dispose]() {},
   };
 }
 
-export function dumpsSource(dumps: CheckedDumps, now: () => number): RestoreSource {
-  const { files, keys, skipped } = dumps;
-  const send = (owns?: OwnsKey) => sendDumps(dumps, now, owns && ((_, key) => owns(key)));
-  return {
-    facts: { file: files.join(", "), keys, skipped },
-    dir: dirname(files[0] as string),
-    send,
-    async measure(owns = () => true) {
-      let [owned, wordBytes] = [0, 0];
-      const counting: OwnsKey = (key) => {
-        const isOwned = owns(key);
-        if (isOwned) owned++;
-        return isOwned;
-      };
-      await send(counting)(async (_, words) => {
-        for (const { length } of words) wordBytes += length;
-      }, DEFAULT_REQUEST_LIMITS.maxBulkBytes);
-      return { keys: owned, sizeBytes: wordBytes + owned * ROW_BYTES };
-    },
-    // Dumps can't be compared row by row with the store, so the keys are only counted.
-    async beginReadBack(client, owns) {
-      const count = owns ? Number(await client.call("DBSIZE")) : await countKeys(client);
-      return async () => count;
-    },
-  };
+async function emptinessNote(dir: string): Promise<string> {
+  const other = await newestWithKeys(dir).catch(() => undefined);
+  return `This backup is empty.${other ? ` The newest one with keys: --from ${other}` : ""}`;
 }
 
-/** One shard's keys of a backup, with their parts, and all users, function libraries and scripts. */
-async function* keysOfShard(file: string, owns: OwnsKey): AsyncGenerator<SnapshotRows> {
-  const ids = new Set<number | undefined>();
-  for await (const part of keysIn(createReadStream(file)))
+/** Commands that do nothing, and are refused while a member would misread the rows. */
+function* probesFor({ hasDatabases, hasShardsFormat }: CheckedBackup): Generator<Batch> {
+  if (hasDatabases) yield { commands: [buildCommand(0, "SELECT", "0")], keys: 0 };
+  if (hasShardsFormat) yield { commands: [buildCommand(0, "HPERSIST", "", "FIELDS", "1", "")], keys: 0 };
+}
+
+async function* withoutExpired(content: AsyncIterable<BackupRows>, timeMs: number): AsyncGenerator<BackupRows> {
+  // Nothing would ever remove the parts of a key that is left out.
+  const expiredIds = new Set<number | undefined>();
+  for await (const batch of content)
+    if ("parts" in batch) yield { parts: batch.parts.filter(({ key }) => !expiredIds.has(collectionIdOf(key))) };
+    else {
+      for (const { stored } of batch.rows) if (isExpired(stored, timeMs)) expiredIds.add(collectionIdIn(stored));
+      yield { rows: batch.rows.filter(({ stored }) => !isExpired(stored, timeMs)) };
+    }
+}
+
+/** One shard's keys with their parts, and all users, function libraries and scripts. All keys must be in database 0. */
+async function* contentOfShard(backup: CheckedBackup, owns: OwnsKey, onBytes: OnBytes): AsyncGenerator<BackupRows> {
+  const ids = new Set<number>();
+  let lastId = 0;
+  for await (const part of keysIn(readCounting(backup.file, onBytes)))
     if ("parts" in part)
       yield { parts: part.parts.filter(({ key }) => isSystemRow(key) || ids.has(collectionIdOf(key))) };
     else if ("rows" in part) {
       const rows = part.rows.filter(({ key }) => owns(key));
-      for (const { stored } of rows) ids.add(collectionIdIn(stored));
-      yield { database: part.database, rows };
+      for (const { stored } of rows) {
+        const id = collectionIdIn(stored) ?? 0;
+        ids.add(id);
+        lastId = Math.max(lastId, id);
+      }
+      yield { rows };
     }
-}
-
-/** Like `keysOfShard`, as rows to restore. All keys of the backup must be in database 0. */
-async function* contentOfShard(backup: CheckedBackup, owns: OwnsKey): AsyncGenerator<BackupRows> {
-  let lastId = 0;
-  for await (const part of keysOfShard(backup.file, owns)) {
-    if ("rows" in part) for (const { stored } of part.rows) lastId = Math.max(lastId, collectionIdIn(stored) ?? 0);
-    if (!("header" in part)) yield part;
-  }
   yield { parts: systemRows(lastId, backup) };
 }

@@ -2,28 +2,42 @@
 import { isTransient, retry } from "../client/retry.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { replyIs } from "../reply-codes.ts";
+import type { RestoreProgress } from "./restore-progress.ts";
 
 /** A restore has failed for its `cause`, and has changed nothing. */
 export class UnchangedError extends KvStoreError {}
 
 const PAUSE_MS = 500;
+const WAIT_IN_POD_MS = 300_000;
+const WAIT_TO_RESUME_MS = 60_000;
 
 /** Errors after a change are wrapped in others that say so, and are never repeated. */
 const reasonOf = (error: unknown): unknown => (error instanceof UnchangedError ? reasonOf(error.cause) : error);
 
-/** Begins `attempt` again for up to `waitMs`, while it fails for a reason that usually passes. */
-export const onceAvailable = <T>(
-  { waitMs, progress }: { readonly waitMs: number; readonly progress: { step: string } },
-  attempt: () => Promise<T>,
-): Promise<T> =>
-  retry(
+function isRepeated(error: unknown): boolean {
+  const reason = reasonOf(error);
+  if (!(reason instanceof KvStoreError)) return false;
+  return replyIs("resumable", reason) || (isTransient(reason) && !replyIs("importing", reason));
+}
+
+export interface WaitOptions {
+  readonly waitMs?: number | undefined;
+  readonly progress: RestoreProgress;
+}
+
+/** Begins `attempt` again while it fails for a reason that usually passes, until it has sent nothing for `waitMs`. */
+export function onceAvailable<T>({ waitMs, progress }: WaitOptions, attempt: () => Promise<T>): Promise<T> {
+  const knownWaitMs = waitMs ?? (process.env.KUBERNETES_SERVICE_HOST ? WAIT_IN_POD_MS : undefined);
+  return retry(
     {
-      retryMs: waitMs,
+      retryMs: knownWaitMs ?? WAIT_TO_RESUME_MS,
       pauseMs: PAUSE_MS,
-      isRepeated: (error) => isTransient(reasonOf(error)) && !replyIs("importing", reasonOf(error) as Error),
-      onRetry(error) {
-        progress.step = `waiting for kvstore: ${messageOf(reasonOf(error))}`;
-      },
+      signal: progress.signal,
+      workDone: () => progress.storedParts,
+      // At a terminal, a store that can't be reached at all more likely has another address.
+      isRepeated: (error) => (knownWaitMs !== undefined || progress.storedParts > 0) && isRepeated(error),
+      onRetry: (error) => progress.begin(`waiting for kvstore: ${messageOf(reasonOf(error))}`),
     },
     attempt,
   );
+}

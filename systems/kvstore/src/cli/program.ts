@@ -1,7 +1,6 @@
 /** Defines the client subcommands of the `kvstore` CLI, with the library commander. */
 import { withCommonSpellings } from "@coracle/base/cli";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
-import { withProgress } from "../backup/restore-progress.ts";
 import { describeChecked, describeRestore } from "../backup/restore-report.ts";
 import { callOnce, type Target } from "../client/client.ts";
 import { type SourceTlsFlags, sourceTlsOf, type TlsFlags, tlsTargetOf } from "../client/tls-target.ts";
@@ -178,10 +177,10 @@ function addRestore(command: Command): void {
     .option("--shard <n>", "restore only this shard, with the slots that it owns or has lost", parseWhole)
     .option("--check", "only check the backup, which needs no store")
     .option("--dry-run", "make all checks and say what would be replaced, but change nothing in the store")
-    .option("--force", "go on although keys will be evicted or may be missing")
+    .option("--force", "go on although keys will be evicted, may be missing, or may not fit")
     .option(
       "--wait <seconds>",
-      "how long to wait for members that start or elect (default: 300 in a pod, else 0)",
+      "how long to wait for members that start or elect (default: 300 in a pod; else 0, and 60 once keys were sent)",
       parseWhole,
     )
     .option("--json", "print JSON")
@@ -206,6 +205,7 @@ function addRestore(command: Command): void {
         return print(flags.json ? JSON.stringify(facts) : describeChecked(facts));
       }
       const { progressLine, wantsJsonLines } = await import("@coracle/backup");
+      const { withProgress } = await import("../backup/restore-progress.ts");
       const isForCoracle = wantsJsonLines(process.env);
       const result = await withProgress(
         // An earlier `coracle` knows progress by its prefix.

@@ -5,6 +5,7 @@ import { KvStoreError, messageOf, TlsError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
+import { type EncodedWords, encodeWords } from "./request.ts";
 import type { TlsTarget } from "./tls-target.ts";
 
 export interface Target {
@@ -88,6 +89,17 @@ export class Client implements AsyncDisposable {
    */
   async call(...words: readonly Word[]): Promise<Reply> {
     this.#socket.write(encodeRequest(words));
+    return this.#nextUnlessError();
+  }
+
+  /** Like `call`, for a command whose last words are encoded already. */
+  callWith(first: readonly Word[], rest: EncodedWords): Promise<Reply> {
+    const head = Buffer.from(`*${first.length + rest.count}\r\n`);
+    this.#socket.write(Buffer.concat([head, encodeWords(first).bytes, rest.bytes]));
+    return this.#nextUnlessError();
+  }
+
+  async #nextUnlessError(): Promise<Reply> {
     const reply = await this.next();
     if (reply instanceof ReplyError) throw new KvStoreError("refused", reply.message);
     return reply;

@@ -10,6 +10,8 @@ export interface Retries {
   readonly pauseMs: number;
   /** Ends the call, which then rejects with its reason. */
   readonly signal?: AbortSignal | undefined;
+  /** Counts the work that is done. Whenever it has grown, `retryMs` begins again. */
+  readonly workDone?: () => number;
   isRepeated(error: unknown): boolean;
   onRetry(error: unknown): void;
 }
@@ -27,10 +29,12 @@ export async function retry<T>(retries: Retries, attempt: () => Promise<T>): Pro
   let deadline: number | undefined;
   for (let { pauseMs } = retries; ; pauseMs = Math.min(2 * pauseMs, maxPauseMs)) {
     signal?.throwIfAborted();
+    const doneBefore = retries.workDone?.();
     try {
       return await attempt();
     } catch (error) {
       signal?.throwIfAborted();
+      if (retries.workDone?.() !== doneBefore) deadline = undefined;
       deadline ??= performance.now() + retryMs;
       if (!retries.isRepeated(error) || performance.now() >= deadline) throw error;
       retries.onRetry(error);

@@ -19,6 +19,7 @@ import type { Replica } from "./running-replica.ts";
 import { startSentinel } from "./sentinel.ts";
 import type { ShardBackend } from "./sharding/move-blockers.ts";
 import { MemberShards } from "./sharding/shard-member.ts";
+import { dropStaleUploads } from "./stale-uploads.ts";
 
 /**
  * Resolves once the member accepts connections as a replica. After that, the election may make it the primary. With
@@ -118,6 +119,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       // A check may be waiting for a replica, which must not delay the handover.
       async () => void (await Promise.all([monitor?.stop(), log.stop((read) => finalLog.offer(read))])),
       reapExpired(store, log, logger, () => server.isDataFrozen),
+      dropStaleUploads({ store, log, disk }, logger, () => server.isDataFrozen),
       watchClock(
         {
           time: () => log.time(),

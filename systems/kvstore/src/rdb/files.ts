@@ -3,6 +3,7 @@ import { createReadStream } from "node:fs";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
+import { type OnBytes, readCounting } from "../read-counting.ts";
 import { AOF_ADVICE, badDump } from "./format.ts";
 import { elementsOf } from "./reader.ts";
 import type { RdbElement } from "./types.ts";
@@ -44,10 +45,17 @@ export async function isDump(file: string): Promise<boolean> {
   }
 }
 
+export interface ReadHooks {
+  /** Counts the bytes of the file. */
+  readonly onBytes?: OnBytes | undefined;
+  readonly onMissingChecksum?: () => void;
+}
+
 /** Yields some elements at a time. Rejects with `bad-snapshot`, the file's name and the reason. */
-export async function* elementsInFile(file: string): AsyncGenerator<readonly RdbElement[]> {
+export async function* elementsInFile(file: string, hooks: ReadHooks = {}): AsyncGenerator<readonly RdbElement[]> {
   try {
-    yield* elementsOf(chunksOf(file, await isGzip(file)));
+    const hasChecksum = yield* elementsOf(chunksOf(file, await isGzip(file), hooks.onBytes));
+    if (!hasChecksum) hooks.onMissingChecksum?.();
   } catch (error) {
     throw refusal(file, error);
   }
@@ -56,8 +64,8 @@ export async function* elementsInFile(file: string): AsyncGenerator<readonly Rdb
 const isGzip = async (file: string): Promise<boolean> => (await startOf(createReadStream(file))).startsWith(GZIP);
 
 /** An error of either stream reaches the reader of the last one. */
-const chunksOf = (file: string, isGzipped: boolean): AsyncIterable<Buffer> =>
-  isGzipped ? pipeline(createReadStream(file), createGunzip(), () => {}) : createReadStream(file);
+const chunksOf = (file: string, isGzipped: boolean, onBytes?: OnBytes): AsyncIterable<Buffer> =>
+  isGzipped ? pipeline(readCounting(file, onBytes), createGunzip(), () => {}) : readCounting(file, onBytes);
 
 async function startOf(chunks: AsyncIterable<Buffer>): Promise<string> {
   for await (const chunk of chunks) return chunk.toString("latin1", 0, START_BYTES);

@@ -1,6 +1,6 @@
 /** LZF, the compression that Redis uses for long strings. */
 
-import { allocate } from "../buffers.ts";
+import { allocate, copyRange } from "../buffers.ts";
 import { damaged } from "./format.ts";
 
 /** A control byte below this value begins a run of literal bytes. Any other one repeats earlier output. */
@@ -17,7 +17,7 @@ export function decompress(input: Buffer, length: number): Buffer {
     if (control < FIRST_BACK_REFERENCE) {
       const count = control + 1;
       if (from + count > input.length || to + count > length) throw unreadable();
-      input.copy(output, to, from, from + count);
+      copyRange(output, to, input, from, from + count);
       from += count;
       to += count;
       continue;

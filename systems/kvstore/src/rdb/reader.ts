@@ -2,6 +2,7 @@
 
 import { EMPTY } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
+import { Views } from "../store/views.ts";
 import { Crc64 } from "./crc64.ts";
 import {
   AOF_ADVICE,
@@ -124,24 +125,23 @@ const MAX_ELEMENTS = 1024;
 
 /**
  * Yields some elements at a time. Rejects with `bad-snapshot` if the dump is damaged or cut short, which may show only
- * at its end. The message continues "The dump ...".
+ * at its end. The message continues "The dump ...". Returns whether it has a checksum.
  */
 export async function* elementsOf(
   chunks: AsyncIterable<Uint8Array>,
   onAux?: OnAux,
-): AsyncGenerator<readonly RdbElement[]> {
+): AsyncGenerator<readonly RdbElement[], boolean> {
   const reader = new DumpReader(onAux);
   for await (const chunk of chunks) {
     reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     for (let elements = reader.read(); elements.length > 0; elements = reader.read()) yield elements;
     if (reader.hasTail) break;
   }
-  reader.end();
+  return reader.end();
 }
 
 class DumpReader {
   readonly #parser: Parser<number>;
-  readonly #crc = new Crc64();
   readonly #input = new InputBuffer();
   #parserStep: IteratorResult<number | RdbElement, number>;
   #readBytes = 0;
@@ -169,7 +169,6 @@ class DumpReader {
       if (typeof request === "number") {
         const bytes = this.#input.take(request);
         if (!bytes) break;
-        this.#crc.add(bytes);
         this.#readBytes += request;
         this.#resume(bytes);
       } else {
@@ -181,17 +180,20 @@ class DumpReader {
     return elements;
   }
 
-  end(): void {
+  /** Returns whether the dump has a checksum. */
+  end(): boolean {
     if (!this.#parserStep.done) throw badDump(`is cut short${this.#where}`);
+    const expected = this.#input.checksum();
     const sum = this.#input.take(this.#parserStep.value >= FIRST_VERSION_WITH_CHECKSUM ? CHECKSUM_BYTES : 0);
     if (!sum) throw badDump("is cut short: its checksum is missing");
     // Redis writes zeros if checksums are turned off.
-    if (sum.some((byte) => byte !== 0) && !sum.equals(this.#crc.bytes))
-      throw badDump("is damaged: its checksum does not match");
+    const hasChecksum = sum.some((byte) => byte !== 0);
+    if (hasChecksum && !sum.equals(expected)) throw badDump("is damaged: its checksum does not match");
     const tail = this.#input.take(Math.min(MAX_TRAILING_BYTES, this.#input.size))?.toString("latin1") ?? "";
     if (/^[*#]/.test(tail)) throw badDump(`is an append-only file: commands follow the keys. ${AOF_ADVICE}`);
     if (tail !== "" && !END_MARK.test(tail))
       throw badDump("has more bytes after its end. If it was joined from several dumps, name each of them instead");
+    return hasChecksum;
   }
 
   #resume(bytes: Buffer): void {
@@ -210,25 +212,35 @@ class DumpReader {
 /** Holds the received bytes, and returns them in the sizes that the parser needs. */
 class InputBuffer {
   size = 0;
-  #chunks: Buffer[] = [];
+  readonly #crc = new Crc64();
+  #current = new Views(EMPTY);
+  #offset = 0;
+  #later: Buffer[] = [];
 
   push(chunk: Buffer): void {
-    this.#chunks.push(chunk);
+    this.#later.push(chunk);
     this.size += chunk.length;
   }
 
   take(length: number): Buffer | undefined {
     if (length > this.size) return undefined;
+    if (this.#offset + length > this.#current.bytes.length) this.#join();
     this.size -= length;
-    const [first] = this.#chunks;
-    if (length === 0 || !first) return EMPTY;
-    if (first.length >= length) {
-      this.#chunks[0] = first.subarray(length);
-      if (first.length === length) this.#chunks.shift();
-      return first.subarray(0, length);
-    }
-    const all = Buffer.concat(this.#chunks);
-    this.#chunks = all.length > length ? [all.subarray(length)] : [];
-    return all.subarray(0, length);
+    this.#offset += length;
+    return this.#current.of(this.#offset - length, length);
+  }
+
+  /** Of all that was taken. */
+  checksum(): Buffer {
+    this.#join();
+    return this.#crc.bytes;
+  }
+
+  #join(): void {
+    const { bytes } = this.#current;
+    this.#crc.add(bytes.subarray(0, this.#offset));
+    this.#current = new Views(Buffer.concat([bytes.subarray(this.#offset), ...this.#later]));
+    this.#offset = 0;
+    this.#later = [];
   }
 }

@@ -26,6 +26,7 @@ import {
   IMPORT_VERSION,
   INTEGRITY_VERSION,
   REDIS_8_VERSION,
+  RESUMABLE_RESTORE_VERSION,
   SETTINGS_VERSION,
   SHARDS_VERSION,
   SPLIT_STRINGS_VERSION,
@@ -102,6 +103,9 @@ export const checkImportVersion = (backend: Backend, maySplitStrings: boolean): 
 
 export const checkSettingsFormat = (backend: Backend): ReplyError | undefined =>
   checkNewFormat(backend, SETTINGS_VERSION, hasStamps(backend.store.ownership.space.parts), "a stored setting");
+
+export const checkResumableVersion = (backend: Backend): ReplyError | undefined =>
+  checkNewFormat(backend, RESUMABLE_RESTORE_VERSION, backend.store.staged?.isResumable === true, "a resumable restore");
 
 /** An older member would stop at the entry that sets the store's time back. */
 export const checkRewindVersion = (backend: Backend): ReplyError | undefined =>

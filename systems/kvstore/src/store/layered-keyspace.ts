@@ -107,7 +107,10 @@ export class LayeredKeyspace extends KeyspaceTime implements Keyspace {
 
   /** Where the keys of a database are, until the next swap or flush. */
   rowsOf(database: number): KeyRows {
-    const physicalDb = this.physicalDbOf(database);
+    return this.physicalRowsOf(this.physicalDbOf(database));
+  }
+
+  physicalRowsOf(physicalDb: number): KeyRows {
     return physicalDb === MAIN_DB ? this.#rows : new PhysicalDbRows(this.parts, physicalDb);
   }
 

@@ -7,7 +7,13 @@ export interface PendingRestore {
   /** The epoch of the primary to which the client is connected. */
   readonly epoch: number;
   readonly parts: number;
+  /** Not kept up if it is resumable. */
   readonly keys: number;
+  readonly isResumable?: true;
+  /** Set once it has lost its client or its primary. It then takes no step until it is resumed. */
+  readonly isSuspended?: true | undefined;
+  /** The text that came with the last batch, by which a client recognises its own upload (backup/upload.ts). */
+  readonly mark?: string | undefined;
 }
 
 /** A finished staged restore. A client that did not receive the answer can ask again. */

@@ -64,7 +64,7 @@ function isAfter(chunk: Buffer, position: number, key: Buffer): boolean {
 /** The keys of the rows `from` (inclusive) to `to` (exclusive) agree in their first `depth` bytes. */
 type Bucket = readonly [from: number, to: number, depth: number];
 
-/** No two rows may have the same key. */
+/** Rows with the same key keep the order of their positions. */
 class RowSorter {
   readonly count: number;
   readonly #chunks: readonly Buffer[];

@@ -24,4 +24,6 @@ export const IMPORT_VERSION = 10;
 export const SETTINGS_VERSION = 11;
 /** The data commands of Redis 8 and Valkey 9 (edits.ts). */
 export const REDIS_8_VERSION = 12;
-export const COMMANDS_VERSION = REDIS_8_VERSION;
+/** An upload outlives its client and its primary (staged-restore.ts). */
+export const RESUMABLE_RESTORE_VERSION = 13;
+export const COMMANDS_VERSION = RESUMABLE_RESTORE_VERSION;

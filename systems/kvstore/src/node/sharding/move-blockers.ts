@@ -26,7 +26,7 @@ export function moveBlockersOf(
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
     (store.isImporting ? IMPORT_UNDER_WAY : undefined) ??
-    (areMovesPaused || store.staged ? "a backup or restore is under way" : undefined);
+    (areMovesPaused || (store.staged && !store.staged.isSuspended) ? "a backup or restore is under way" : undefined);
   const noRoom = disk.refusal(false) ?? store.problem?.message ?? (wouldOverflow ? OVERFLOW : undefined);
   return { obstacle, noRoom, splitStrings: splitStringsOf(backend) };
 }

@@ -6,6 +6,7 @@
  * data is therefore refused unless its freeze has lasted.
  */
 import { OK, type Reply, ReplyError } from "../../reply.ts";
+import { FREEZE_ENDED } from "../../reply-codes.ts";
 import { checkWritable } from "../access.ts";
 import type { ServerContext } from "../session/context.ts";
 import { runPlanned } from "../session/planned.ts";
@@ -13,7 +14,7 @@ import type { Session } from "../session/session.ts";
 
 const LEASE_MS = 30_000;
 const ENDED = new ReplyError(
-  "GONE the safety copy may lack writes, since a failover or a broken connection let writers go on; run this again",
+  `${FREEZE_ENDED}, since a failover or a broken connection let writers go on; run this again`,
 );
 
 /** `id` is that of the restore or import. Replies once the writes that were under way are committed. */

@@ -49,7 +49,8 @@ const planEmptying =
 
 /** `slots` are those by which the client will route keys. */
 function checkSettled(backend: Backend, { ownership }: Keyspace, slots: string): ReplyError | undefined {
-  if (backend.store.staged) return importRefusal("moving", "a restore is under way; wait for its end");
+  if (backend.store.staged && !backend.store.staged.isSuspended)
+    return importRefusal("moving", "a restore is under way; wait for its end");
   const shards = activeShards(backend);
   const { record } = backend.store.ownership;
   // Only the first shard waits for moves that are yet to begin: once it imports, they never would.

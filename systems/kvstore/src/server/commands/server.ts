@@ -85,6 +85,7 @@ const statusJson = ({ server }: Session): Reply =>
     keys: server.backend.store.count().size,
     usedBytes: usedBytesOf(server.backend.store.use) + server.backend.store.use.pendingBytes,
     room: restoreRoomOf(server.backend),
+    uploadMark: server.backend.store.staged?.mark,
     pid: process.pid,
   });
 

@@ -1,7 +1,7 @@
 /**
  * REPLACEMENT, kvstore's own command for restoring a backup. A client calls BEGIN, uploads new content for the whole
  * store in numbered parts, and calls FINISH, which swaps it in atomically (store/staged-restore.ts). If the client
- * disconnects before, the parts are dropped. SUBCOMMANDS below lists the arguments.
+ * disconnects before, the parts are dropped, unless it has begun with RESUME. SUBCOMMANDS below lists the arguments.
  */
 
 import { randomBytes } from "node:crypto";
@@ -24,10 +24,17 @@ import {
 } from "../../store/metadata.ts";
 import { parseInteger } from "../../store/numbers.ts";
 import { operation } from "../../store/operations.ts";
-import { restoreOperation } from "../../store/staged-restore.ts";
+import { sumPage } from "../../store/row-sums.ts";
+import { activeRestore, restoreOperation } from "../../store/staged-restore.ts";
 import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/value.ts";
 import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
-import { checkDatabasesFormat, checkSplitStringsFormat, checkVersions, checkWritable } from "../access.ts";
+import {
+  checkDatabasesFormat,
+  checkResumableVersion,
+  checkSplitStringsFormat,
+  checkVersions,
+  checkWritable,
+} from "../access.ts";
 import { activeShards, isPrimary } from "../backend.ts";
 import { planAdoption } from "../cluster/adoption.ts";
 import { servedRanges } from "../cluster/layout.ts";
@@ -43,6 +50,8 @@ import { checkFrozen, freeze, renewFreeze } from "./freeze.ts";
 import { libraryToRestore } from "./functions.ts";
 
 const RETRY_MS = 250;
+const FLUSH_REPLY_MS = 1000;
+const NO_SUCH_RESTORE = new ReplyError("ERR no such restore is under way");
 const IN_MULTI = new ReplyError("ERR REPLACEMENT inside MULTI is not allowed");
 
 const MOVES_NOT_PAUSED = new ReplyError(
@@ -63,18 +72,49 @@ async function pauseSlotMoves(session: Session): Promise<Reply> {
   );
 }
 
-/** Replies with the id of the restore and the maximum size of an argument. */
-async function begin(session: Session): Promise<Reply> {
+/** Replies with the id of the restore, the maximum size of an argument, and what `resume` answers. */
+async function begin(session: Session, step: "begin" | "resume", args: Args = []): Promise<Reply> {
   const { backend } = session.server;
   const refusal = checkWritable(backend, undefined) ?? checkVersions(backend, STAGED_RESTORE_VERSION);
   if (refusal) return refusal;
   if (activeShards(backend) && !session.movePause) return MOVES_NOT_PAUSED;
   const id = randomBytes(8).toString("hex");
   session.restoreId = id;
-  const reply = await session.commit(restoreOperation("begin", id));
+  const reply = await session.commit(restoreOperation(step, id, args));
   if (reply instanceof ReplyError) return reply;
-  lastRestores.set(session.server, { id, sent: new Set() });
-  return [id, session.server.maxBulkBytes];
+  const { parts } = backend.store.stagedScratch();
+  const sent = new Set(METADATA_KINDS.filter((kind) => versionOf(parts, kind) !== undefined));
+  lastRestores.set(session.server, { id, sent });
+  return [id, session.server.maxBulkBytes, ...(Array.isArray(reply) ? reply : [])];
+}
+
+function resume(session: Session, [, ...options]: Args): Reply | Promise<Reply> {
+  if (options.length > 1 || options.some((option) => keyword(option) !== "ANEW")) return SYNTAX_ERROR;
+  return checkResumableVersion(session.server.backend) ? begin(session, "begin") : begin(session, "resume", options);
+}
+
+/** Replies within a second, so that the client can tell slow work from none. */
+async function flush({ server }: Session, [, id]: Args): Promise<Reply> {
+  const { store } = server.backend;
+  const staged = activeRestore(store.staged, String(id));
+  if (staged instanceof ReplyError) return staged;
+  const last = lastRestores.get(server);
+  if (last?.id !== staged.id) return NO_SUCH_RESTORE;
+  last.flushed ??= store.flush().then(
+    () => OK,
+    (error: unknown) => new ReplyError(`MISCONF ${messageOf(error)}`),
+  );
+  return (
+    (await Promise.race([last.flushed, delay(FLUSH_REPLY_MS, undefined, { ref: false })])) ?? store.use.pendingBytes
+  );
+}
+
+function readBack({ server }: Session, [, id, cursor]: Args): Reply {
+  const { store } = server.backend;
+  const staged = activeRestore(store.staged, String(id));
+  if (staged instanceof ReplyError) return staged;
+  const { next = null, sums } = sumPage(store.stagedScratch().scratch(), cursor as Buffer);
+  return [next, sums.rows, sums.strings, sums.others];
 }
 
 /** PART id number (key expiry value)*: string keys. The expiry is in milliseconds since 1970, or empty. */
@@ -142,11 +182,16 @@ const committing =
     return planned instanceof ReplyError ? planned : session.commit(planned);
   };
 
+interface LastRestore {
+  readonly id: string;
+  readonly sent: Set<MetadataKind>;
+  isSingleShard?: boolean;
+  needsFreeze?: boolean;
+  flushed?: Promise<Reply>;
+}
+
 /** Each server's last restore, the only one that can finish. Not kept per client: FINISH may come from any. */
-const lastRestores = new WeakMap<
-  ServerContext,
-  { readonly id: string; readonly sent: Set<MetadataKind>; isSingleShard?: boolean; needsFreeze?: boolean }
->();
+const lastRestores = new WeakMap<ServerContext, LastRestore>();
 
 function freezeWrites(session: Session, [, id]: Args): Promise<Reply> {
   const last = lastRestores.get(session.server);
@@ -161,7 +206,7 @@ function checkSafetyCopy(server: ServerContext, id: string): ReplyError | undefi
 
 async function markSingleShard({ server }: Session, [, id]: Args): Promise<Reply> {
   const last = lastRestores.get(server);
-  if (last?.id !== String(id)) return new ReplyError("ERR no such restore is under way");
+  if (last?.id !== String(id)) return NO_SUCH_RESTORE;
   last.isSingleShard = true;
   await server.settings.sync?.catchUp(0);
   return OK;
@@ -193,6 +238,16 @@ function metadataToKeep(session: Session, id: string, number: number): readonly 
   return [restoreOperation("perform", id, [String(number), ...operations])];
 }
 
+/**
+ * A member that was downgraded during a resumable restore has ignored its parts, and would go on with the old keys. It
+ * stops at an operation that it does not know, and this one does nothing after the last step.
+ */
+function guardAgainstOlder({ backend }: ServerContext, id: string): readonly Operation[] | ReplyError {
+  const { staged } = backend.store;
+  if (staged?.id !== id || !staged.isResumable) return [];
+  return checkResumableVersion(backend) ?? [restoreOperation("suspend", id)];
+}
+
 /** Commits the kept metadata and the last step in one log entry. If only one were logged, a retry would fail. */
 async function finish(session: Session, args: Args): Promise<Reply> {
   await session.server.router?.afterHandover();
@@ -205,10 +260,12 @@ async function finish(session: Session, args: Args): Promise<Reply> {
   const last = restoreOperation("finish", id, [String(parts + metadata.length)]);
   const adoption = args.length > 3 ? planAdoption(session.server.backend, id, args.slice(3)) : [];
   if (adoption instanceof ReplyError) return adoption;
+  const guard = guardAgainstOlder(session.server, id);
+  if (guard instanceof ReplyError) return guard;
   // From here on, only the log knows the outcome, and a retry must ask it.
   const restore = lastRestores.get(session.server);
   if (restore?.id === id) restore.needsFreeze = false;
-  const replies = await session.commitAll([...metadata, last, ...adoption]);
+  const replies = await session.commitAll([...metadata, last, ...adoption, ...guard]);
   session.server.pause.endFreeze(id);
   const reply = replies[metadata.length] ?? replies.at(-1) ?? null;
   if (reply instanceof ReplyError) return reply;
@@ -245,7 +302,12 @@ function addParts(session: Session, sent: Args): Reply | Promise<Reply> {
 const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise<Reply>> = {
   /** In cluster mode, this must precede BEGIN. */
   HOLD: { arity: 2, run: pauseSlotMoves },
-  BEGIN: { arity: 2, run: begin },
+  BEGIN: { arity: 2, run: (session) => begin(session, "begin") },
+  /**
+   * `[ANEW]`: like BEGIN, but takes over what an earlier RESUME has received. The reply also has the number of those parts,
+   * and the last one's mark: a part's number may be `number/mark`. It is a plain BEGIN while a member is too old.
+   */
+  RESUME: { arity: -2, run: resume },
   PART: { arity: -4, run: committing(planPart) },
   /** `id number key bytes`: appends to the value of a key from an earlier part. */
   MORE: { arity: 6, run: committing(([, id, ...rest]) => restoreOperation("extend", String(id), rest)) },
@@ -261,6 +323,12 @@ const SUBCOMMANDS: Subcommands<(session: Session, args: Args) => Reply | Promise
    * command. They run in database 0, until one of them is a SELECT.
    */
   DO: { arity: -6, run: runCommands },
+  /** `id`: replies OK once the parts are in the data file, and until then with the bytes that wait. */
+  FLUSH: { arity: 3, run: flush },
+  /** `id cursor`: sums up some of the uploaded rows (store/row-sums.ts). The first cursor is empty, the last one null. */
+  SUM: { arity: 4, run: readBack },
+  /** `id`: removes the parts. */
+  DROP: { arity: 3, run: (session, [, id]) => session.commit(restoreOperation("drop", String(id))) },
   /** `id`: says that the other shards are not restored, so the store keeps its users and function libraries. */
   "SINGLE-SHARD": { arity: 3, run: markSingleShard },
   /** `id`: makes other writers wait, for a safety copy (freeze.ts). RENEW extends that, and fails if it has ended. */
@@ -283,12 +351,14 @@ export const STAGED_RESTORE_COMMAND: SessionCommand = {
   run: (session, args) => (session.transaction.isOpen ? IN_MULTI : run(session, args)),
 };
 
-/** Drops a disconnected client's upload on all members. The first entry of a new primary has the same effect. */
+/** Suspends or drops a disconnected client's upload. The first entry of a new primary has the same effect. */
 export async function abandonRestore({ backend, proposer }: ServerContext, id: string): Promise<void> {
+  const isActive = (): boolean => !(activeRestore(backend.store.staged, id) instanceof ReplyError);
   do {
+    const step = backend.store.staged?.isResumable && !checkResumableVersion(backend) ? "suspend" : "drop";
     await new Promise<void>((resolve) => {
-      proposer.propose([restoreOperation("drop", id)], { acknowledged: () => resolve(), failed: () => resolve() });
+      proposer.propose([restoreOperation(step, id)], { acknowledged: () => resolve(), failed: () => resolve() });
     });
-    if (backend.store.staged?.id === id) await delay(RETRY_MS, undefined, { ref: false });
-  } while (backend.store.staged?.id === id && isPrimary(backend.log.status()));
+    if (isActive()) await delay(RETRY_MS, undefined, { ref: false });
+  } while (isActive() && isPrimary(backend.log.status()));
 }

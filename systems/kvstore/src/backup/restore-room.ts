@@ -1,0 +1,57 @@
+/** Checks that each member has room for the new keys beside the present ones, before any is sent. */
+import { formatBytes } from "@coracle/backup";
+import type { Client, Target } from "../client/client.ts";
+import { type MemberStatus, readStatus } from "../client/status.ts";
+import { jsonIn } from "../find-shards.ts";
+import { shortfallOf } from "../store/disk-guard.ts";
+
+export interface RoomFindings {
+  readonly risks: readonly string[];
+  readonly notes: readonly string[];
+  /** What the present keys take on the primary; 0 if it does not tell. */
+  readonly presentBytes: number;
+  /** The replicas that have answered. */
+  readonly replicas: readonly Target[];
+}
+
+const ASK_TIMEOUT_MS = 10_000;
+
+type RoleReply = readonly [role: Buffer, offset: number, replicas: readonly (readonly Buffer[])[]];
+
+/** `client` is connected to the primary. */
+export async function checkRoom(client: Client, target: Target, neededBytes: number): Promise<RoomFindings> {
+  const [statusReply, roleReply] = await client.callAll([["STATUS"], ["ROLE"]]);
+  const primary = jsonIn<MemberStatus>(statusReply);
+  const [role, , addresses] = roleReply as unknown as RoleReply;
+  const asked = (String(role) === "master" ? addresses : []).map(async ([host, port]) => {
+    const replica = { ...target, host: String(host), port: Number(port), isAnnounced: true };
+    return readStatus({ ...replica, timeoutMs: ASK_TIMEOUT_MS }).then(
+      (status) => [{ replica, status }],
+      () => [],
+    );
+  });
+  const answers = (await Promise.all(asked)).flat();
+  const members = [primary, ...answers.map(({ status }) => status)];
+  const unknown = [primary, ...primary.replicas].filter(
+    ({ id }) => !members.some((member) => member.id === id && member.room),
+  );
+  return {
+    risks: roomRisks(members, neededBytes),
+    notes: unknown.map(
+      ({ id }) => `The room of ${id} was not checked: it does not answer, or runs an earlier release.`,
+    ),
+    presentBytes: primary.room?.liveBytes ?? 0,
+    replicas: answers.map(({ replica }) => replica),
+  };
+}
+
+function roomRisks(members: readonly MemberStatus[], neededBytes: number): string[] {
+  const short = members.flatMap(({ id, room }) => (room && shortfallOf(room, neededBytes) > 0 ? [{ id, room }] : []));
+  if (short.length === 0) return [];
+  const rooms = short.map(({ id, room }) => `${id} has room for ${formatBytes(Math.max(0, room.availableBytes))}`);
+  const volumeBytes = Math.max(...short.map(({ room }) => room.volumeBytes + shortfallOf(room, neededBytes)));
+  return [
+    `The new keys need about ${formatBytes(neededBytes)} beside the present ones, but ${rooms.join(", ")}. ` +
+      `Enlarge ${short.length > 1 ? "their volumes" : "its volume"} to at least ${formatBytes(volumeBytes)}.`,
+  ];
+}
