@@ -39,5 +39,6 @@ export {
   workloadOf,
 } from "./pods/workloads.ts";
 export { Progress, type StepSize } from "./progress.ts";
+export { removeAtExit } from "./remove-at-exit.ts";
 export { saveFolder } from "./save-folder.ts";
 export { formatBytes } from "./units.ts";

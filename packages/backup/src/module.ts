@@ -27,6 +27,8 @@ export interface BackupContext {
   }>;
   /** Forwards a loopback port to a pod's, until `stop`. Only on the operator's machine. */
   forwardPort?(pod: string, port: number): Promise<{ readonly host: string; readonly port: number; stop(): void }>;
+  /** A restore calls this once the data is replaced, if it can still fail afterwards. Never rejects. */
+  onReplaced?(): Promise<void>;
   log(line: string): void;
   /** @deprecated Use `log`. */
   say(line: string): void;

@@ -239,6 +239,8 @@ export interface BackupSystem {
   readonly name: string;
   /** If so, backups reach a bucket only encrypted. */
   readonly hasPrivateKeys: boolean;
+  /** How many times the size of the base backups `rebuild` needs in its scratch folder. Default: 0. */
+  readonly scratchCopies?: number;
   readonly firstLoad?: FirstLoad;
   readonly install?: InstallSystem;
   /** Where `connect` finds the members. Outside Kubernetes, it tells apart the stores of one machine. */

@@ -5,6 +5,8 @@ import { storeOf } from "../destination/locate.ts";
 import { BackupError } from "../errors.ts";
 import { locationOf } from "../location.ts";
 import { parseTime } from "../parse-time.ts";
+import { removeAtExit } from "../remove-at-exit.ts";
+import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
 import { serveAgent } from "./serve.ts";
@@ -60,6 +62,9 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
     };
     using destination = await destinationOf(system.name, io.env, flags.from);
     using interrupt = listenForInterrupt();
+    const parent = io.env.BACKUP_SCRATCH || undefined;
+    const scratch = subcommand.writesData ? (await openScratch({ scratch: parent })).scratch : undefined;
+    await using _removal = scratch === undefined ? undefined : removeAtExit(scratch);
     const options = {
       ...target,
       location: locationOf(system, io.env),
@@ -67,7 +72,7 @@ async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, i
       destination,
       log,
       signal: interrupt.signal,
-      scratch: io.env.BACKUP_SCRATCH || undefined,
+      scratch: scratch ?? parent,
     };
     const result = await subcommand.run({ system, options, flags, io });
     log(flags.json ? JSON.stringify(result) : result.text);

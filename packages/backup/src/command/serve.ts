@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { createLogger, runPod, serveHealth } from "@coracle/pod";
 import { startAgent } from "../agent/start.ts";
 import { locationOf } from "../location.ts";
+import { sweepScratch } from "../scratch.ts";
 import { parseInterval, parseRetention } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf, recipientsOf } from "./inputs.ts";
@@ -27,8 +28,9 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
   const health = await serveHealth({ env });
   try {
     health.hold("starting");
-    // An emptyDir outlives a container that was killed during a backup.
+    // An emptyDir outlives a container that was killed during a backup, or with a command in it.
     if (settings.scratch) await rm(settings.scratch, { recursive: true, force: true });
+    if (env.BACKUP_SCRATCH && env.KUBERNETES_SERVICE_HOST) await sweepScratch(env.BACKUP_SCRATCH);
     const firstLoad = await startFromBackup(system, env, { logger, health, destination, scratch: settings.scratch });
     const agent = await startAgent(system, { ...settings, destination, logger, metrics: health.metrics });
     health.serveJson("/backups", agent.status);

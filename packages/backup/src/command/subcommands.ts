@@ -22,6 +22,7 @@ export interface Flags {
   readonly shard?: string;
   readonly backupKey?: string;
   readonly out?: string;
+  readonly outRoom?: string;
   readonly dryRun?: boolean;
   readonly preview?: boolean;
   readonly yes?: boolean;
@@ -39,6 +40,8 @@ export interface Subcommand {
   readonly help: string;
   /** Each flag's help. */
   readonly flags: Readonly<Record<string, string>>;
+  /** Whether it may put unencrypted data into its scratch folder. */
+  readonly writesData?: boolean;
   run(call: Call): Promise<{ readonly text: string; readonly isOk?: boolean }>;
 }
 
@@ -63,16 +66,23 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
   now: {
     help: "take a base backup",
     flags: common,
+    writesData: true,
     run: async ({ system, options, io }) => backupNow(system, { ...options, recipients: await recipientsOf(io.env) }),
   },
   fetch: {
     help: "rebuild a moment as an ordinary backup",
-    flags: { ...recovering, "--out <folder>": "a new or empty folder, or - for a stream that coracle reads" },
+    flags: {
+      ...recovering,
+      "--out <folder>": "a new or empty folder, or - for a stream that coracle reads",
+      "--out-room <bytes>": "how much the reader of that stream can store",
+    },
+    writesData: true,
     run: fetch,
   },
   verify: {
     help: "restore into a scratch folder, compare digests, and record the outcome in $BACKUP_URL",
     flags: recovering,
+    writesData: true,
     run: ({ system, options, flags }) => verifyBackups(system, { ...options, isRecorded: flags.from === undefined }),
   },
   restore: {
@@ -83,6 +93,7 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
       "--yes": "confirm that the data is to be replaced",
       "--no-backup": "don't archive the present data first",
     },
+    writesData: true,
     run: restore,
   },
   install: {
@@ -107,15 +118,17 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
   },
 };
 
-async function fetch({ system, options, flags: { out }, io }: Call) {
+async function fetch({ system, options, flags: { out, outRoom }, io }: Call) {
   if (!out) throw new BackupError("bad-setting", "Name a folder for the backup with --out.");
   if (out !== "-") {
     const folder = resolve(out);
     const result = await fetchBackup(system, { ...options, folder });
     return { ...result, folder, text: `${result.text}\nIt is in ${folder}.` };
   }
+  const readerRoomBytes = Number(outRoom ?? Infinity);
+  if (!(readerRoomBytes >= 0)) throw new BackupError("bad-setting", `--out-room takes a number, not "${outRoom}".`);
   await using rebuilt = await openScratch(options);
-  const result = await fetchBackup(system, { ...options, folder: rebuilt.scratch });
+  const result = await fetchBackup(system, { ...options, folder: rebuilt.scratch, readerRoomBytes });
   await pipeline(packBackup(rebuilt.scratch, result), io.stdout, { end: false, signal: rebuilt.signal });
   return result;
 }

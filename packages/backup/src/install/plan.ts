@@ -1,6 +1,7 @@
 /** Finds out whether the members can install a backup themselves, and which job that is. It changes nothing. */
 import { randomBytes } from "node:crypto";
 import { newestMoment, type Route, sizeOf } from "../catalogue/coverage.ts";
+import { isBackupError } from "../errors.ts";
 import { diskIdOf } from "../format/names.ts";
 import { prepareRecovery, type Recovery } from "../recovery/fetch.ts";
 import { HistoryReader } from "../recovery/history.ts";
@@ -62,12 +63,19 @@ export async function planFor(
 }
 
 async function prepare(system: BackupSystem, options: InstallOptions, members: readonly Member[]): Promise<Recovery> {
-  const recovery = await prepareRecovery(system, options);
   const begun = members.find(({ status }) => status.job)?.status.job?.source;
-  if (!options.keepsMoment || !recovery.plan.isNewest || begun?.store !== recovery.plan.catalogue.store)
-    return recovery;
+  if (!begun || options.toTimeMs !== undefined) return prepareRecovery(system, options);
+  const prepareBegun = () => prepareRecovery(system, { ...options, store: begun.store, toTimeMs: begun.timeMs });
+  const newest = await prepareRecovery(system, options).catch((error: unknown) => {
+    // The new store has no newest moment until all its shards have their first base backups.
+    const isServing = members.some(({ status }) => status.kind === "installed");
+    if (isServing && options.store === undefined && isBackupError(error, "missing")) return prepareBegun();
+    throw error;
+  });
   // Retention may have taken that moment.
-  return prepareRecovery(system, { ...options, store: begun.store, toTimeMs: begun.timeMs }).catch(() => recovery);
+  return options.keepsMoment && newest.plan.catalogue.store === begun.store
+    ? prepareBegun().catch(() => newest)
+    : newest;
 }
 
 function newJob({ plan, options }: Recovery, routes: readonly Route[], store: string | undefined): InstallJob {

@@ -43,6 +43,8 @@ export const covers = ({ part, offset, bytes }: Piece, wanted: Cursor | undefine
 export interface Receipt {
   readonly job: InstallJob;
   readonly staged?: { readonly copy: StagedCopy; readonly atMs: number };
+  /** Set once the copy has become the member's data. */
+  readonly isSpent?: boolean;
 }
 
 /** How far a member is: in bytes of the base, in entries after it, or as a share of its check. */

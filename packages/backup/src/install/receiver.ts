@@ -49,8 +49,8 @@ export class InstallReceiver {
     const file = join(options.dir, RECEIPT_FILE);
     const read = async () => parseCheckedJson(await readFile(file, "utf8"), file) as unknown as Receipt;
     receiver.#receipt = await read().catch(() => undefined);
-    if (receiver.#receipt) receiver.#keepTidy();
-    else await receiver.#discard();
+    if (!receiver.#receipt) await receiver.#discard();
+    else if (!receiver.#receipt.isSpent) receiver.#keepTidy();
     return receiver;
   }
 
@@ -98,7 +98,10 @@ export class InstallReceiver {
   /** A request that does not fit the member's state does nothing. The status shows why. */
   async #answer(method: string, payload: Buffer): Promise<Buffer> {
     if (!Object.hasOwn(this.#handlers, method)) throw new BackupError("refused", `no such method: ${method}`);
-    await this.#serially(async () => this.#handlers[method as keyof Requests](...decodeMessage<never>(payload)));
+    await this.#serially(async () => {
+      await this.#tidy();
+      await this.#handlers[method as keyof Requests](...decodeMessage<never>(payload));
+    });
     await this.#staging?.settled();
     const roomBytes = (await this.#options.installer.freeBytes()) + (await sizeOfFolder(this.#copyDir));
     const { headway, wanted, failure } = this.#staging ?? {};
@@ -157,17 +160,21 @@ export class InstallReceiver {
   }
 
   /** A restore that was given up must not keep its room, or be committed after a later loss. */
-  #keepTidy(): void {
-    const tidy = async (): Promise<void> => {
-      const { kind } = this.state;
-      if (kind === "occupied") await this.#discard();
-      if (kind !== "installed") return;
-      await remove(this.#copyDir);
-      clearInterval(this.#tidyTimer);
-    };
+  async #tidy(): Promise<void> {
+    const [receipt, { kind }] = [this.#receipt, this.state];
+    if (!receipt) return;
+    if (kind === (receipt.isSpent ? "waiting" : "occupied")) return this.#discard();
+    if (kind !== "installed" || receipt.isSpent) return;
+    await remove(this.#copyDir);
+    await this.#record({ ...receipt, isSpent: true });
     clearInterval(this.#tidyTimer);
-    // What can't be deleted now is deleted at the next start.
-    this.#tidyTimer = setInterval(() => this.#serially(tidy).catch(() => undefined), TIDY_EVERY_MS).unref();
+  }
+
+  #keepTidy(): void {
+    // After a failure, the next turn or the next start tries again.
+    const tidy = () => this.#serially(() => this.#tidy()).catch(() => undefined);
+    clearInterval(this.#tidyTimer);
+    this.#tidyTimer = setInterval(tidy, TIDY_EVERY_MS).unref();
   }
 }
 

@@ -37,7 +37,9 @@ export async function whileStopped<T>(
     const stops = await Promise.allSettled(workloads.map((workload) => stopWorkload(context, workload)));
     for (const stop of stops) if (stop.status === "rejected") throw stop.reason;
     await removeLeftOverPods(context, isLeftOver);
-    return await replace();
+    const result = await replace();
+    await context.onReplaced?.();
+    return result;
   } catch (cause) {
     if (restore.mayDiffer()) throw restore.explain(cause, true);
     await restore.undo?.();

@@ -12,11 +12,14 @@ import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
 import { fillFolder } from "./folder.ts";
 import { checkKey, type HistoryAccess, HistoryReader } from "./history.ts";
+import { checkRoomToRebuild } from "./room.ts";
 import { checkNoUnlistedLog, findUnlistedBases } from "./unlisted.ts";
 
 export interface ArchiveOptions extends Access, RecoveryTarget, ScratchOptions {
   /** age private keys, for encrypted backups. */
   readonly identities?: readonly string[] | undefined;
+  /** The free space of another machine, to which the rebuilt backup will be copied. */
+  readonly readerRoomBytes?: number | undefined;
 }
 
 export interface FetchResult {
@@ -89,6 +92,7 @@ export async function rebuild(
 ): Promise<string> {
   const { timeMs } = plan;
   await using context = await openScratch(options);
+  await checkRoomToRebuild(system, routes, { ...options, scratch: context.scratch, folder });
   const readers = routes.map((route) => new HistoryReader(access, route, { timeMs }));
   const histories = readers.map(({ history }) => history);
   return await checked(readers, () => system.rebuild(context, histories, { folder, timeMs, shard: options.shard }));

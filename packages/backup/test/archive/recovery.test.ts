@@ -3,7 +3,7 @@ import { parseTime, restoreBackup, verifyBackups } from "../../src/archive.ts";
 import { prepareRecovery } from "../../src/recovery/fetch.ts";
 import { HistoryReader } from "../../src/recovery/history.ts";
 import { valuesOf } from "./toy.ts";
-import { every, World } from "./world.ts";
+import { every, HOME, World } from "./world.ts";
 
 /** Base backups after "" and "abcde", and a segment for each value. */
 async function archived(hasLog = true) {
@@ -209,4 +209,27 @@ describe("verification", () => {
     await world.write("def");
     expect(await outcomes(world)).toEqual(["passed", "failed", "passed"]);
   });
+});
+
+test("a load that fails after it has replaced the data is recorded, once", async () => {
+  const world = await archived();
+  const { destination } = world;
+  const load = async ({ onReplaced }) => onReplaced().then(() => Promise.reject(new Error("No answer.")));
+  const restored = restoreBackup(
+    { ...world.store.system, load },
+    { destination, recordIn: destination, location: HOME },
+  );
+  await expect(restored).rejects.toThrow("No answer.");
+  expect(world.keys(/\.parent$/)).toHaveLength(1);
+});
+
+test("a rebuild that can't fit is refused before it begins, with the size that it needs", async () => {
+  const { destination, store } = await archived();
+  const system = { ...store.system, rebuild: () => expect.unreachable() };
+  await expect(restoreBackup({ ...system, scratchCopies: 2 ** 50 }, { destination })).rejects.toThrow(
+    /needs about [\d.]+ TiB in \S+coracle-backup/,
+  );
+  await expect(restoreBackup(system, { destination, readerRoomBytes: 5, isDryRun: true })).rejects.toThrow(
+    "needs about 21 B on your machine, and 5 B are free",
+  );
 });

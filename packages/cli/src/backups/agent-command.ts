@@ -1,7 +1,11 @@
 /** Runs `PROGRAM backups` in the agent's pod, which has the destination's credentials and volume. */
+
+import { dirname } from "node:path";
 import { PassThrough, type Readable } from "node:stream";
 import { type BackupContext, readReport } from "@coracle/backup";
 import { countBytes, type FetchResult, unpackBackup } from "@coracle/backup/archive";
+import { messageOf } from "@coracle/base";
+import { freeBytesOn } from "@coracle/base/disk";
 import { nameOf } from "@coracle/kube";
 import { CliError } from "../errors.ts";
 import { type Agent, readyPodOf } from "./agent.ts";
@@ -27,10 +31,21 @@ export async function runInAgent<T>(call: AgentCall, ...args: readonly string[])
   return result as T;
 }
 
-/** The agent rebuilds the backup, and it is copied into `folder`. Its report comes on stderr. */
+/** Whether the agent's release lacks a subcommand or a flag. */
+export const isTooOld = (error: unknown): boolean => /^error: unknown (command|option) /m.test(messageOf(error));
+
+/** The agent rebuilds the backup, and it is copied into `folder`, whose parent must exist. */
 export async function fetchFromAgent(call: AgentCall, folder: string): Promise<FetchResult> {
+  const room = ["--out-room", String(await freeBytesOn(dirname(folder)))];
+  return fetchWith(call, folder, room).catch((error) =>
+    isTooOld(error) ? fetchWith(call, folder, []) : Promise.reject(error),
+  );
+}
+
+/** The agent's report comes on stderr. */
+async function fetchWith(call: AgentCall, folder: string, flags: readonly string[]): Promise<FetchResult> {
   const stderr = new PassThrough();
-  const { output, failure } = await start(call, ["fetch", "--out", "-", "--json"], stderr);
+  const { output, failure } = await start(call, ["fetch", "--out", "-", "--json", ...flags], stderr);
   const report = readResult(call, stderr).catch(() => undefined);
   try {
     return await unpackBackup(withProgress(call, output), folder).finally(() => output.resume());

@@ -23,20 +23,42 @@ export async function runningStoreOf(deployment: SystemDeployment): Promise<stri
 }
 
 /**
- * Records what the store now descends from, so that its agent does not take a restored chain for old disks. `restored`
- * has neither store nor time for a backup outside an archive. Never rejects, since the data is restored.
+ * Runs a restore, and records what the store now descends from, so that its agent does not take a restored chain for old
+ * disks. That also happens if the restore fails after `onReplaced`. `restored` has neither store nor time for a backup
+ * outside an archive. A failure to record is only logged, since the data is restored.
  */
-export async function recordRestore(deployment: SystemDeployment, context: Context, restored: Restored): Promise<void> {
-  await warnIfFails(context, async () => {
-    const agent = await findAgent(deployment).catch(ignoring("forbidden"));
-    if (agent) return tell(agent, context, restored);
-    // After a disaster, backups are turned on only after the restore.
-    const note = restored.store === undefined ? null : JSON.stringify({ ...restored, at: new Date().toISOString() });
-    if (restored.shard === undefined) await annotate(deployment, note);
-  });
+export async function withLineage<T>(
+  deployment: SystemDeployment,
+  context: BackupContext,
+  restored: Restored,
+  restore: (context: BackupContext) => Promise<T>,
+): Promise<T> {
+  let noted: Promise<void> | undefined;
+  // The note outlives this command, and members that don't answer yet. Also, backups may be turned on only later.
+  const onReplaced = (): Promise<void> => {
+    const note = JSON.stringify({ ...restored, at: new Date().toISOString() });
+    noted ??= warnIfFails(context, async () => {
+      if (restored.shard === undefined) await annotate(deployment, note).catch(ignoring("forbidden"));
+    });
+    return noted;
+  };
+  try {
+    const result = await restore({ ...context, onReplaced });
+    await onReplaced();
+    return result;
+  } finally {
+    if (noted) await warnIfFails(context, () => passOn(deployment, context, restored));
+  }
 }
 
-/** Tells a new agent of a restore that was made before it was installed. Never rejects. */
+async function passOn(deployment: SystemDeployment, context: Context, restored: Restored): Promise<void> {
+  const agent = await findAgent(deployment).catch(ignoring("forbidden"));
+  if (agent) await tell(agent, context, restored);
+  const isNeededLater = !agent && restored.store !== undefined;
+  if (!isNeededLater && restored.shard === undefined) await annotate(deployment, null).catch(ignoring("forbidden"));
+}
+
+/** Tells the agent of a restore that was made before it was installed, or that it could not record then. Never rejects. */
 export async function recordEarlierRestore(
   agent: Agent,
   connect: () => Promise<Context>,

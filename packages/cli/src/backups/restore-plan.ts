@@ -1,20 +1,29 @@
 /** Finds and checks the backup of a restore, for each place that it can come from. Planning changes nothing. */
 import { basename, join } from "node:path";
 import type { BackupContext, BackupModule, BackupResult, Loss, Restart } from "@coracle/backup";
-import { type FetchResult, fetchBackup, openBackups, type RestoreResult, storeOf } from "@coracle/backup/archive";
+import {
+  type FetchResult,
+  fetchBackup,
+  openBackups,
+  parseDestination,
+  type RestoreResult,
+  storeOf,
+  type Unsuited,
+} from "@coracle/backup/archive";
 import { backupModuleOf, originOf } from "../backup-context.ts";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
-import { findLosses } from "../losses/find.ts";
+import { findLosses, refuseUnsafe } from "../losses/find.ts";
 import { namingOf } from "../named-system.ts";
-import { type Agent, askAgent, findAgent } from "./agent.ts";
+import { type Agent, askAgent, findAgent, readyPodOf } from "./agent.ts";
 import { fetchFromAgent, runInAgent } from "./agent-command.ts";
 import { backupSystemOf, type Selection, withinTimeout } from "./archive.ts";
 import { findLocalBackup } from "./folders.ts";
 import { runBackupJob } from "./jobs.ts";
-import { recordRestore, runningStoreOf } from "./lineage.ts";
+import { runningStoreOf, withLineage } from "./lineage.ts";
+import { checkInstall, type InstallRequest, runInstall } from "./member-install.ts";
 import type { RestoreRequest, RestoreSource } from "./restore-request.ts";
 import { scratchFolder } from "./scratch.ts";
 import { urlOf } from "./settings.ts";
@@ -50,7 +59,9 @@ export interface RestorePlan {
 
 const CHECK_TITLE = "Check the backup";
 
-const planners: Record<RestoreSource, (inputs: RestoreInputs) => Promise<RestorePlan>> = {
+type Planner = (inputs: RestoreInputs) => Promise<RestorePlan>;
+
+const planners: Record<RestoreSource, Planner> = {
   local: planLocal,
   job: planJob,
   url: planUrl,
@@ -75,10 +86,10 @@ async function planFolder(inputs: RestoreInputs, folder: string, origin: Selecti
     findings: [],
     losses: await step(CHECK_TITLE, (context) => findLosses(deployment, context, { kind: "restore", ...options })),
     async run(context, present) {
-      const result = await module.restore(context, { ...options, ...present });
+      const restore = (context: BackupContext) => module.restore(context, { ...options, ...present });
       // One pod that rejoins the others begins no new history.
-      if (only === undefined) await recordRestore(deployment, context, { ...origin, ...shardOf(selection) });
-      return { result };
+      if (only !== undefined) return { result: await restore(context) };
+      return { result: await withLineage(deployment, context, { ...origin, ...shardOf(selection) }, restore) };
     },
   };
 }
@@ -86,6 +97,22 @@ async function planFolder(inputs: RestoreInputs, folder: string, origin: Selecti
 const shardOf = ({ shard }: Selection): Selection => (shard === undefined ? {} : { shard });
 
 async function planUrl(inputs: RestoreInputs): Promise<RestorePlan> {
+  const { deployment, from, only } = inputs;
+  const mayInstall = only === undefined && (await backupSystemOf(deployment.system)).install;
+  // A URL is also the way to do without the agent.
+  const agent = mayInstall ? await findAgent(deployment).catch(() => undefined) : undefined;
+  if (!agent || !(await readyPodOf(agent).catch(() => undefined))) return planUrlHere(inputs);
+  const { url, kind } = parseDestination(from);
+  const isOwn = url === parseDestination(urlOf(agent.settings)).url;
+  // In a pod, a folder's name means another folder.
+  if (kind !== "bucket" && !(isOwn && agent.settings.folder !== undefined)) return planUrlHere(inputs);
+  await planRestart(inputs);
+  return (
+    (await planInstall({ ...inputs, agent, foreignUrl: isOwn ? undefined : from }, planUrlHere)) ?? planUrlHere(inputs)
+  );
+}
+
+async function planUrlHere(inputs: RestoreInputs): Promise<RestorePlan> {
   const system = await backupSystemOf(inputs.deployment.system);
   using destination = await openBackups(inputs.from, namingOf(inputs.deployment.system));
   const store = storeOf(destination, inputs.selection.store);
@@ -129,12 +156,46 @@ async function planWithAgent(inputs: RestoreInputs): Promise<RestorePlan> {
       `${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)} has no destination for backups. Nothing was changed. Name one with --from URL.`,
     );
   const selection = await withOwnStore(agent, inputs.selection);
-  // Only the module knows --only and --force, and can restart members between the backup's check and its load.
-  const mayLoadInPod = (await backupSystemOf(deployment.system)).load && only === undefined && !isForced;
-  if (mayLoadInPod && !(await planRestart(inputs))) return planInPod({ ...inputs, selection }, agent);
-  return planRebuilt(inputs, urlOf(agent.settings), (context, { folder, signal }) =>
-    fetchFromAgent({ ...selection, agent, context, signal }, folder),
-  );
+  const fetchHere: Planner = (inputs) =>
+    planRebuilt(inputs, urlOf(agent.settings), (context, { folder, signal }) =>
+      fetchFromAgent({ ...selection, agent, context, signal }, folder),
+    );
+  const { load, install } = await backupSystemOf(deployment.system);
+  if (!load || only !== undefined) return fetchHere(inputs);
+  const restart = await planRestart(inputs);
+  const installation = install && (await planInstall({ ...inputs, agent }, fetchHere));
+  // Only the module knows --force, and can restart members between the backup's check and its load.
+  return installation ?? (isForced || restart ? fetchHere(inputs) : planInPod({ ...inputs, selection }, agent));
+}
+
+/** Undefined if the members can't install the backup. If that shows only in their copies, `otherwise` takes over. */
+async function planInstall(
+  inputs: RestoreInputs & InstallRequest,
+  otherwise: Planner,
+): Promise<RestorePlan | undefined> {
+  const sayWhy = ({ log }: BackupContext, { unsuited }: Unsuited): undefined =>
+    void log(`The members can't install the backup themselves, so it goes through their log: ${unsuited}`);
+  const checked = await inputs.step(undefined, async (context) => {
+    const answer = await checkInstall(inputs, context);
+    return "unsuited" in answer ? sayWhy(context, answer) : answer;
+  });
+  if (!checked) return undefined;
+  return {
+    name: momentIn(inputs.foreignUrl ?? urlOf(inputs.agent.settings), checked.timeMs),
+    findings: checked.outcome === "planned" || inputs.isDryRun ? [checked.text] : [],
+    losses: [],
+    async run(context, present) {
+      const result = await runInstall(inputs, context, checked);
+      if (!("unsuited" in result)) return { result };
+      sayWhy(context, result);
+      const { losses = [], run } = await otherwise({ ...inputs, step: (_, work) => work(context) });
+      refuseUnsafe(losses, inputs.isForced);
+      if (losses.every(({ kind }) => kind === "unsafe")) return run(context, present);
+      throw new CliError(
+        "The store has got data meanwhile. Nothing was changed. To replace it, run the command again.",
+      );
+    },
+  };
 }
 
 /** A single shard belongs with the shards that stay, also if the destination has earlier installations. */
@@ -201,8 +262,7 @@ async function planJob(inputs: RestoreInputs): Promise<RestorePlan> {
     ...(restart && restart.losses.length > 0 && { losses: restart.losses }),
     async run(context) {
       await restart?.run(context);
-      const { replaced: file, ...result } = await runJob(context);
-      await recordRestore(deployment, context, shardOf(selection));
+      const { replaced: file, ...result } = await withLineage(deployment, context, shardOf(selection), runJob);
       return { result, ...(file && { replaced: { location: "the backup volume", args: ["--from", basename(file)] } }) };
     },
   };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { recordEarlierRestore, recordRestore } from "../../src/backups/lineage.ts";
+import { recordEarlierRestore, withLineage } from "../../src/backups/lineage.ts";
 
 const NOTE = "coracle.dev/restored-from";
 
@@ -24,7 +24,8 @@ function installation(answer = "{}") {
   };
   return {
     ...{ commands, logged, annotations: set.metadata.annotations },
-    restore: (selection) => recordRestore(deployment, context, selection),
+    restore: (selection, work = async () => {}) => withLineage(deployment, context, selection, work),
+    installAgent: () => Object.assign(deployment.system, { backupAgent: "agent.yaml" }),
     startAgent: () => recordEarlierRestore({ deployment, settings: {} }, async () => context, context.log),
   };
 }
@@ -54,4 +55,19 @@ it("the note of a restore stays if the agent can't record it", async () => {
   await startAgent();
   expect(logged).toEqual([expect.stringMatching(/may ask for --store: No bucket/)]);
   expect(JSON.parse(annotations[NOTE])).toMatchObject({ store: "abc" });
+});
+
+it.each([
+  ["is recorded if it fails after", true, 1],
+  ["is not recorded if it fails before", false, 0],
+])("a restore %s it has replaced the data", async (_, isReplaced, records) => {
+  const { annotations, commands, installAgent, restore } = installation();
+  installAgent();
+  const work = async ({ onReplaced }) => {
+    if (isReplaced) await onReplaced();
+    throw new Error("A pod is not ready.");
+  };
+  await expect(restore({ store: "abc" }, work)).rejects.toThrow("A pod is not ready.");
+  expect(commands).toHaveLength(records);
+  expect(annotations[NOTE]).toBeFalsy();
 });

@@ -1,0 +1,88 @@
+/** A restore in which members without data fetch the backup from the agent. None of it passes through this machine. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { BackupContext } from "@coracle/backup";
+import type { InstallResult, Unsuited } from "@coracle/backup/archive";
+import { messageOf } from "@coracle/base";
+import { CliError } from "../errors.ts";
+import { type Agent, askAgent } from "./agent.ts";
+import { isTooOld, runInAgent } from "./agent-command.ts";
+import { type Selection, withinTimeout } from "./archive.ts";
+import type { RestoreRequest } from "./restore-request.ts";
+
+const POLL_MS = 250;
+/** A URL may be one that only this machine can read. */
+const URL_PREVIEW_MS = 60_000;
+/** An agent that takes no base backup for this long won't soon. */
+const MAX_AGENT_IDLE_MS = 60_000;
+
+export interface InstallRequest
+  extends Pick<RestoreRequest, "source" | "selection" | "isDryRun" | "isForced" | "timeoutMs"> {
+  readonly agent: Agent;
+  /** Set if the backups are not in the agent's own destination. */
+  readonly foreignUrl?: string | undefined;
+}
+
+type Answer = InstallResult | Unsuited;
+
+function ask({ agent, selection, foreignUrl, timeoutMs }: InstallRequest, context: BackupContext, flag?: string) {
+  const args = [...(foreignUrl ? ["--from", foreignUrl] : []), ...(flag ? [flag] : [])];
+  return withinTimeout(
+    timeoutMs,
+    (signal) => runInAgent<Answer>({ ...selection, agent, context, signal }, "install", ...args),
+    flag ? undefined : "The restore may go on in the agent's pod. The same command joins it.",
+  );
+}
+
+/** Changes nothing. Rejects if the members lack the room, or if a repetition would replace what was written since. */
+export async function checkInstall(request: InstallRequest, context: BackupContext): Promise<Answer> {
+  const { source, selection, foreignUrl, isDryRun, isForced } = request;
+  const timeoutMs = source === "url" ? URL_PREVIEW_MS : request.timeoutMs;
+  const answer = await ask({ ...request, timeoutMs }, context, "--preview").catch((error: unknown): Unsuited => {
+    if (isTooOld(error)) return { unsuited: "the backup agent is of a version before 0.4.0" };
+    if (source === "url") return { unsuited: `the backup agent says: ${messageOf(error)}` };
+    throw error;
+  });
+  if ("unsuited" in answer) return answer;
+  if (answer.outcome === "planned") return isDryRun ? ask(request, context, "--dry-run") : answer;
+  if (isForced) return { unsuited: "the store is running" };
+  const text = `${answer.text} To replace those writes, add --force.`;
+  // The store has the newest data. But who names a moment may mean to go back to it again.
+  if (!foreignUrl && selection.toTimeMs === undefined && selection.store === undefined) return { ...answer, text };
+  throw new CliError(text);
+}
+
+/** Resolves once the store serves, and is archived again. With `Unsuited`, the members still have no data. */
+export async function runInstall(request: InstallRequest, context: BackupContext, checked: InstallResult) {
+  const selection: Selection = { ...request.selection, store: checked.store, toTimeMs: checked.timeMs };
+  const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context);
+  if ("unsuited" in answer) return answer;
+  context.log("the store serves clients again; waiting for its first base backup");
+  const problem = await untilArchived(request.agent, answer.newStore);
+  const lines = [
+    answer.text,
+    ...(selection.shard === undefined
+      ? []
+      : [`Only shard ${selection.shard} was restored. The others keep their keys.`]),
+    problem === undefined
+      ? "The store serves, and is backed up again."
+      : `The store serves, but its new writes can't be restored yet: ${problem}\nThe agent keeps trying; see coracle status.`,
+  ];
+  return { ...answer, isArchived: problem === undefined, text: lines.join("\n") };
+}
+
+/** Resolves with undefined once the agent has a base backup and the log of every shard, or else with the reason. */
+async function untilArchived(agent: Agent, store: string): Promise<string | undefined> {
+  let problem = "The backup agent has not begun a base backup.";
+  for (let busyAt = performance.now(); performance.now() - busyAt < MAX_AGENT_IDLE_MS; await delay(POLL_MS)) {
+    try {
+      const { state, shards, lastError, ...status } = await askAgent(agent);
+      // A fork's name begins with the id on the disks.
+      if (state === "ok" && status.store?.startsWith(store)) return undefined;
+      if (lastError) problem = lastError.message;
+      else if (shards.some(({ isTakingBase }) => isTakingBase)) busyAt = performance.now();
+    } catch (error) {
+      problem = `The backup agent can't be asked: ${messageOf(error)}`;
+    }
+  }
+  return problem;
+}
