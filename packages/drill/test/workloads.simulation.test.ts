@@ -83,6 +83,22 @@ function counters(has) {
   };
 }
 
+function pipelines(has, random: Random) {
+  const values = [0, 0];
+  return ({ register, steps }) => {
+    const before = values[register];
+    const output = steps.map(([command, written]) => {
+      const failure = random.chance(0.1) && random.pick(["refused", "unknown"]);
+      const found = has("reads ahead of its writes") ? before : values[register];
+      const isApplied = !failure || (failure === "unknown" ? random.chance(0.5) : has("applies what it refuses"));
+      if (written && isApplied) values[register] = written;
+      return failure || (command === "GET" || command === "EVAL" ? found : "done");
+    });
+    if (has("forgets")) values[register] = before;
+    return output;
+  };
+}
+
 const queue = (isStream: boolean) => (has) => {
   const [queues, pending] = [[], new Set()];
   return ({ op, item, queue }) => {
@@ -178,6 +194,12 @@ describe.each([
   ],
   ["counters", redis.counters, counters, { "applies twice": "duplicate-write", forgets: "lost-update" }],
   ["commands", counting, commands, { "applies twice": "wrong-result", forgets: "wrong-result" }],
+  [
+    "pipelines",
+    redisWorkloads({ hasPipelines: true }).pipelines,
+    pipelines,
+    { "reads ahead of its writes": "wrong-result", "applies what it refuses": "wrong-result", forgets: "wrong-result" },
+  ],
   ["lists", redis.lists, queue(false), QUEUE_BUGS],
   ["streams", redis.streams, queue(true), QUEUE_BUGS],
   [

@@ -87,19 +87,28 @@ async function sendAll(access: Access, batches: readonly string[][], commandOf: 
   }
 }
 
+/** An increment and one other command, so that slots move under a mixed pipeline. */
+const incrementOf = (key: string, n: number): string[][] => [
+  n % 2 === 0 ? ["INCR", key] : ["EVAL", "return redis.call('INCR', KEYS[1])", "1", key],
+  n % 3 === 0 ? ["SPUBLISH", key, "message"] : ["GET", key],
+];
+
 /** Increments the counters on every member that answers as a primary, even a deposed one. Returns a stop function. */
 function startCounters(access: Access, prefix: string, record: (increment: Increment) => void): () => Promise<void> {
   const keys = spreadTags(COUNTERS).map((tag) => `${prefix}${tag}:counter`);
+  const commands = keys.flatMap(incrementOf);
   const running = new Map<string, Promise<unknown>>();
   let isStopping = false;
   const incrementOn = async (member: Member, shard: number): Promise<void> => {
     await using client = await openPrimary(access, member, TIMEOUT_MS);
     while (!isStopping) {
       const calledAt = performance.now();
-      const replies = await client.callEach(keys.map((key) => ["INCR", key]));
+      const replies = await client.callEach(commands);
       const returnedAt = performance.now();
-      for (const [n, value] of replies.entries())
-        if (typeof value === "number") record({ key: keys[n] as string, shard, value, calledAt, returnedAt });
+      for (const [n, key] of keys.entries()) {
+        const value = replies[2 * n];
+        if (typeof value === "number") record({ key, shard, value, calledAt, returnedAt });
+      }
       await delay(INCREMENT_EVERY_MS);
     }
   };

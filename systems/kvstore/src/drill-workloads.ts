@@ -12,6 +12,7 @@ const MIN_CLOCKS = 3;
 
 export const workloads = redisWorkloads({
   open,
+  hasPipelines: true,
   // Not ERR or OOM: a script may get them after it has written.
   noEffect: /^(MOVED|CLUSTERDOWN|MASTERDOWN|LOADING|NOREPLICAS|TRYAGAIN|MISCONF) /,
   toleratesWrongClock(access) {

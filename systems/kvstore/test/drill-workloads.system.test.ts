@@ -15,6 +15,7 @@ const accessTo = (group: Group) => ({
 it.each([
   ["commands", 100],
   ["transactions", 20],
+  ["pipelines", 10],
 ])("the drill's workload %s finds nothing in a lone member", async (name, count) => {
   await using group = await Group.create();
   await group.start("kvstore-0");

@@ -4,6 +4,7 @@ import type { WorkloadOperation } from "../../anomalies/anomaly.ts";
 import { checkCommands, commandText } from "../../anomalies/commands.ts";
 import { checkIncrements } from "../../anomalies/increments.ts";
 import { checkLocks, type LockInput, type LockOutput } from "../../anomalies/locks.ts";
+import { checkPipelines } from "../../anomalies/pipelines.ts";
 import { checkQueue, type QueueInput, type QueueOutput } from "../../anomalies/queue.ts";
 import { checkTransactions, type TransactionInput, type TransactionOutput } from "../../anomalies/transactions.ts";
 import { checkWatches, type WatchInput, type WatchOutput } from "../../anomalies/watch.ts";
@@ -19,6 +20,7 @@ import { type EtcdOptions, etcdEndpoint, moduleEndpoint } from "./endpoints.ts";
 import { etcdCommands } from "./etcd-commands.ts";
 import { ETCD_COMMANDS, etcdModel } from "./etcd-model.ts";
 import { etcdLocks, planLocks, redisLocks } from "./locks.ts";
+import { planPipelines, redisPipelines } from "./pipelines.ts";
 import { planQueue, redisLists, redisStreams } from "./queues.ts";
 import { redisCommands } from "./redis-commands.ts";
 import { REDIS_COMMANDS, redisModel } from "./redis-model.ts";
@@ -72,6 +74,8 @@ function ifCurrent({ mayBeStale }: Promises, workloads: Workloads): Workloads {
 export interface RedisOptions extends Promises, Endpoint<RedisCall> {
   /** Whether keys expire on time although one member's clock is wrong. Default: no. */
   toleratesWrongClock?(access: Access): boolean;
+  /** Adds the workload `pipelines`, which needs scripts and publishes messages. Default: no. */
+  readonly hasPipelines?: boolean;
 }
 
 /** A key expires at a time of day, by the clock of whichever member leads then. */
@@ -127,6 +131,9 @@ export function redisWorkloads(options: RedisOptions): Workloads {
         ...COMMANDS,
         optional: REDIS_COMMANDS,
         plan: (round) => planCommands(redisModel, round),
+      }),
+      ...(options.hasPipelines && {
+        pipelines: row(redisPipelines(options.noEffect), { plan: planPipelines, check: checkPipelines }),
       }),
     }),
   };
