@@ -1,8 +1,12 @@
-/** Pipelines that mix writes, reads, transactions and SELECT share commits, and behave as if they ran one by one. */
+/** Pipelines that mix writes, reads, transactions, scripts and messages share commits, and behave as if they ran one by one. */
 import { LeaseLogError } from "@coracle/lease-log";
 import { Random } from "@coracle/sim";
 import { testSeed, until } from "@coracle/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { LongScript } from "../src/server/scripts/long-script.ts";
+import { Channels } from "../src/server/session/channels.ts";
+import { Session } from "../src/server/session/session.ts";
+import { workLimitsOf } from "../src/server/work-limits.ts";
 import { slotOf } from "../src/shards/slot.ts";
 import type { Shards } from "../src/shards/types.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
@@ -10,12 +14,16 @@ import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
 import { redis74 } from "./support/redis-server.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";
+import { TestConnection } from "./support/test-connection.ts";
 
 const RUNS = Number(process.env.REDIS_FUZZ_RUNS ?? 12);
 const solo = sharedSolo();
 const commandsIn = (lines: string) => lines.split(";").map(wordsOf);
 const run = (lines: string, port = solo.server.port) => send(port, ...commandsIn(lines));
 const INDETERMINATE = new LeaseLogError("indeterminate", "deposed");
+const script = (...calls: string[]): string =>
+  `eval "return {${calls.map((words) => `redis.call('${words.replaceAll(" ", "','")}')`).join()}}" 0`;
+const stopClock = () => vi.spyOn(performance, "now").mockReturnValue(performance.now());
 
 beforeEach(async () => {
   await run("flushall; config resetstat");
@@ -26,12 +34,97 @@ it.each([
   "set a 1; get a; set a 2; hgetall h; get a; del a",
   "multi; incr a; exec; multi; incr a; get a; exec; incr a",
   "set a 1; select 1; set a 2; select 0; incr a",
+  "setex a 9 1; publish c m; setex a 9 2; spublish c m; del a",
+  `${script("get a")}; get a; set a 1; publish c m; ${script("incr a")}; multi; incr a; exec`,
+  `hello 3; client tracking on; ${script("incr a")}; ${script("incr a")}`,
 ])("%s takes one entry", async (lines) => {
   // On a busy machine, the clock would end the entry early.
-  vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  stopClock();
   const { entries } = solo.log;
   expect((await run(lines)).join()).not.toContain("ERR");
   expect(solo.log.entries - entries).toBe(1);
+});
+
+it("50 requests of EVAL, GET and SET take one entry", async () => {
+  stopClock();
+  const { entries } = solo.log;
+  const replies = await run(
+    Array(50)
+      .fill(`${script("incr n")}; get n; set a 1`)
+      .join(";"),
+  );
+  expect([...replies.slice(-3), solo.log.entries - entries]).toEqual(["*1 [:50]", "$2 50", "+OK", 1]);
+});
+
+/** Runs the lines, and returns their replies and the messages that a subscriber has got. */
+async function withMessages(lines: string) {
+  using subscriber = await TestConnection.open(solo.server.port);
+  await subscriber.sendLine("psubscribe *");
+  const push = vi.spyOn(Session.prototype, "push");
+  return { replies: await run(lines), messages: push.mock.calls.map(([{ items }]) => String(items.at(-1))).join(" ") };
+}
+
+it.each([
+  ['""', "1 2 3"],
+  ["E$", "a 1 b 2 c 3 d"],
+])("keeps the order of messages, with notify-keyspace-events %s", async (flags, expected) => {
+  await run(`config set notify-keyspace-events ${flags}`);
+  const { replies, messages } = await withMessages(
+    `incr a; publish c 1; incr b; ${script("publish c 2")}; incr c; publish c 3; incr d`,
+  );
+  await run('config set notify-keyspace-events ""');
+  expect([replies.join(" "), messages]).toEqual([":1 :1 :1 *1 [:1] :1 :1 :1", expected]);
+});
+
+it.each([
+  ["nothing of an entry in doubt", INDETERMINATE, ""],
+  ["once if the log refuses the entry at first", new LeaseLogError("overloaded", "later"), "1 2"],
+])("publishes %s", async (_, error, expected) => {
+  stopClock();
+  vi.spyOn(solo.log, "propose").mockRejectedValueOnce(error);
+  const { replies, messages } = await withMessages(`${script("incr a", "publish c 1")}; publish c 2; get a; incr a`);
+  expect(messages).toBe(expected);
+  expect(replies.filter((reply) => reply.startsWith("-UNCERTAIN"))).toHaveLength(expected ? 0 : 4);
+});
+
+it("answers all steps if a PUBLISH throws after the commit", async () => {
+  vi.spyOn(Channels.prototype, "publish").mockImplementationOnce(() => expect.fail("broken"));
+  expect((await run("incr a; publish c 1; publish c 2; incr a")).join()).toMatch(/^:1,-ERR internal error.*,:0,:2$/);
+});
+
+it("runs a long script and a long write once and in their places, and shares commits again after them", async () => {
+  await using member = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 1000 } });
+  await run(`sadd s ${ITEMS}`, member.server.port);
+  const longScripts = vi.spyOn(LongScript.prototype, "run");
+  const rest = Array(20)
+    .fill(`${script("incr n")}; get n`)
+    .join(";");
+  const { entries } = member.log;
+  const replies = await run(
+    `incr n; ${script("incr n", "sunionstore t s")}; incr n; get n; sunionstore u t; scard u; ${rest}`,
+    member.server.port,
+  );
+  expect([...replies.slice(0, 6), replies.at(-1)]).toEqual([
+    ":1",
+    "*2 [:2, :1200]",
+    ":3",
+    "$1 3",
+    ":1200",
+    ":1200",
+    "$2 23",
+  ]);
+  expect(longScripts).toHaveBeenCalledOnce();
+  expect(member.log.entries - entries).toBeLessThan(12);
+});
+
+it("serves blocked clients between scripts, within their entry", async () => {
+  const popped = [run("blpop l 0"), run("blpop l 0")];
+  await until(async () => (await run("info clients")).join().includes("blocked_clients:2"));
+  stopClock();
+  const { entries } = solo.log;
+  const replies = await run(`incr n; ${script("rpush l x")}; incr n; ${script("rpush l x")}; llen l; incr n`);
+  expect([replies.join(" "), solo.log.entries - entries]).toEqual([":1 *1 [:1] :2 *1 [:1] :0 :3", 1]);
+  expect((await Promise.all(popped)).flat()).toEqual(Array(2).fill("*2 [$1 l, $1 x]"));
 });
 
 it("counts the reads between writes, and does not log them", async () => {
@@ -64,10 +157,10 @@ it("reads nothing while this member can't be sure that it is the primary", async
 it("answers the reads between writes that get BUSY", async () => {
   await run("config set busy-reply-threshold 300");
   const { commands } = solo.server.stats;
-  const script = run(`eval "while true do end" 0`);
+  const endless = run(`eval "while true do end" 0`);
   await until(() => solo.server.stats.commands > commands);
   const replies = await run("set a 1; get a; set a 2; script kill");
-  await script;
+  await endless;
   await run("config set busy-reply-threshold 5000");
   expect(replies.slice(0, 3).map((reply) => reply.split(" ")[0])).toEqual(["-BUSY", "$-1", "-BUSY"]);
 });
@@ -95,7 +188,7 @@ it("answers a read that is too large for the dry run in its place", async () => 
 });
 
 it.each([true, false])("shows nothing of an entry in doubt, and never repeats it (stored: %s)", async (isStored) => {
-  vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  stopClock();
   const { propose } = solo.log;
   let seenByOthers: string[] = [];
   vi.spyOn(solo.log, "propose").mockImplementationOnce(async (...args) => {
@@ -185,8 +278,14 @@ function randomSteps(random: Random, selects: readonly string[]): string[] {
     const others = [...WRITES, ...READS].filter((line) => tagOf(line) === tagOf(write));
     return ["multi", random.pick(others), write, random.pick(others), "exec"].join(";");
   };
+  const inScript = (line: string): string => {
+    const [name, key, ...rest] = wordsOf(line);
+    return `eval "return redis.pcall('${name}', KEYS[1], unpack(ARGV))" 1 ${[key, ...rest].join(" ")}`;
+  };
   const step = (): string => {
     if (random.chance(0.05)) return random.pick(ODD);
+    if (random.chance(0.2)) return inScript(random.pick(random.pick([WRITES, READS])));
+    if (random.chance(0.05)) return "publish c #";
     if (random.chance(0.2)) return transaction(random.pick(WRITES));
     return random.pick(random.chance(0.1) ? selects : random.pick([WRITES, READS]));
   };
@@ -259,7 +358,7 @@ describe.skipIf(!redis74())("random pipelines get the replies that Redis gives t
       topology: { shard: 0, groups: () => [{ shard: 1, primary: other.id, members: [other] }] },
       subscribe: () => {},
       onSlotsLeft: () => {},
-      bus: { onMessage: () => {} },
+      bus: { onMessage: () => {}, broadcast: () => {} },
     };
     await using member = await startSolo({}, { shards: shards as unknown as Shards });
     const fault = (random?: Random): void => {

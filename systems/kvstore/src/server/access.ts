@@ -44,6 +44,8 @@ export const UNBLOCKED = new ReplyError(
   "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
 );
 
+export const INTERNAL_ERROR = new ReplyError("ERR internal error; the server's log says more");
+
 const ENDS_DOWNGRADE = new ReplyError(
   "ERR this command would end the way back to release 0.1.0; remove SPLIT_STRINGS=false to allow it. Nothing was changed",
 );

@@ -2,7 +2,7 @@
  * How many writes share a log entry. An entry is applied in one turn of the event loop, so it must be short work. But
  * each also costs a sync on every disk. Long values are only copied, so an entry of them may have more bytes.
  */
-import { MAX_ENTRY_BYTES } from "./planning.ts";
+import { MAX_ENTRY_BYTES } from "./planned-batch.ts";
 import type { QueuedWrite } from "./proposal.ts";
 
 export const MAX_ENTRY_OPERATIONS = 4096;

@@ -1,21 +1,18 @@
 /** Decides which of a client's pipelined calls are executed together (connection.ts). */
 import { hasFlag } from "./command.ts";
 import { type Call, mayBlock } from "./session/call.ts";
-import { isScript } from "./session/command.ts";
-import type { Step } from "./session/mixed-pipeline.ts";
+import type { MixedPipeline } from "./session/mixed-pipeline.ts";
 import type { Session } from "./session/session.ts";
 
 const MAX_GROUP_CALLS = 1024;
-/** Lower than `MAX_GROUP_CALLS`: scripts may have large replies, and more would not fit into one log entry. */
-const MAX_GROUP_SCRIPTS = 32;
 /** A group also ends once its ACL checks have cost this many steps of work (about a microsecond each). */
 export const MAX_GROUP_ACL_STEPS = 5000;
 
 export interface CallGroup {
   kind: Call["kind"];
   readonly calls: Call[];
-  /** Set if the calls are of several kinds (mixed-groups.ts). */
-  readonly steps?: readonly Step[];
+  /** Set if the calls are of several kinds, or scripts (mixed-groups.ts). */
+  readonly pipeline?: MixedPipeline;
 }
 
 export const maxGroupCalls = ({ server }: Session): number =>
@@ -23,8 +20,7 @@ export const maxGroupCalls = ({ server }: Session): number =>
 
 /**
  * Collects the next calls of one kind. A session command has a group of its own, since it may change how later
- * requests are understood. Scripts can't, so consecutive ones share a group, and with it a log entry. So do the calls
- * of one blocking command.
+ * requests are understood. Only the calls of one blocking command share a group, and with it a log entry.
  *
  * If `next` is given a name, it must leave a request for any other command unchecked: the client may be blocked for
  * long before that one runs. A call that does not fit is pushed onto `deferred`.
@@ -57,14 +53,10 @@ export function collectGroup(
     if (group.kind === "reply") group.kind = call.kind;
     group.calls.push(call);
     // CLIENT CACHING applies to one command only, and MONITOR shows a whole group before it runs.
-    const maxSessionCalls =
-      client.tracking?.isCachingSet || server.monitors.isOn ? 1 : name ? maxCalls : MAX_GROUP_SCRIPTS;
-    if (isAlone || (call.kind === "session" && group.calls.length >= maxSessionCalls)) break;
+    if (isAlone || (call.kind === "session" && (client.tracking?.isCachingSet || server.monitors.isOn))) break;
   }
   return group;
 }
 
 const needsOwnGroup = (call: Call): boolean =>
-  call.kind === "session"
-    ? !isScript(call.command) && !mayBlock(call)
-    : call.kind === "read" && !hasFlag(call.command, "fast");
+  call.kind === "session" ? !mayBlock(call) : call.kind === "read" && !hasFlag(call.command, "fast");

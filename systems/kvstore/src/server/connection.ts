@@ -2,7 +2,7 @@
  * A client's connection. Pipelined requests are executed in groups of consecutive reads, or of consecutive
  * writes. Each group waits only once. So pipelined writes share a log entry and pipelined reads share a read barrier,
  * while every command still sees the effects of those before it. Other kinds of request (session/call.ts) end a group.
- * Writes also share an entry across the reads, transactions and SELECTs between them (mixed-groups.ts).
+ * Writes, transactions and scripts also share an entry, across the reads and messages between them (mixed-groups.ts).
  *
  * Backpressure: while a group is being executed, only a little more is read from the socket. While the client does not
  * accept its replies, no more requests are executed. So a client that only sends, or never reads, blocks only itself
@@ -24,7 +24,6 @@ import { CallReader } from "./call-reader.ts";
 import { MixedGroups } from "./mixed-groups.ts";
 import { MIN_COUNTED_BYTES } from "./output-budget.ts";
 import { type Call, type OnReplies, ownsReply } from "./session/call.ts";
-import { MixedPipeline } from "./session/mixed-pipeline.ts";
 import { disconnectFor, redirectionFor } from "./session/redirects.ts";
 import { MAX_PUSHED_BYTES, type Session, stopMessages } from "./session/session.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
@@ -261,7 +260,7 @@ export class Connection implements MovableConnection {
       const replies = this.#switchover?.repeats(this.session, group.calls, given) ? [] : given;
       if (replies.length > 0) this.session.client.blockedSince = undefined;
       this.#answer(group, replies);
-      this.#mixedGroups.answered(group, replies.length);
+      this.#mixedGroups.answered(group);
       // It would keep the arguments in memory.
       this.session.writeBarrier = undefined;
       this.session.pushHeld();
@@ -273,7 +272,7 @@ export class Connection implements MovableConnection {
       if (group.kind === "write" || !this.#input.hasRequests || !this.#yieldIfTurnOver()) this.#run();
     };
     const isWorthSending = this.#output.sizeBytes > this.session.transaction.receiptBytes;
-    if (group.steps) new MixedPipeline(this.session, group.calls, group.steps).run(onReplies);
+    if (group.pipeline) group.pipeline.run(onReplies);
     else this.session.execute(group.kind, group.calls, onReplies);
     isWaiting = !isAnswered;
     // Send the replies that are ready, instead of holding them back until this group is done.

@@ -6,23 +6,13 @@
  */
 
 import type { ReplicatedLog } from "@coracle/lease-log";
-import { cpuTime } from "../cpu-time.ts";
 import { ReplyError } from "../reply.ts";
-import type { DryRun } from "../store/dry-run.ts";
-import { type Operation, operationSize } from "../store/entry.ts";
+import type { Operation } from "../store/entry.ts";
 import { isTooLarge } from "../store/meter.ts";
-import type { BlockedClients, Plan, PlannedWrite, Proposal, QueuedWrite } from "./proposal.ts";
+import { type BatchContext, PipelinePlanner, PlannedBatch } from "./planned-batch.ts";
+import type { Plan, PlannedWrite, Proposal, QueuedWrite } from "./proposal.ts";
 
-export const MAX_ENTRY_BYTES = 256 * 1024;
-/** Planning blocks the event loop, so after this much CPU time the remaining writes wait for the next batch. */
-const PLANNING_MS = 20;
-
-export interface PlanningContext {
-  readonly dryRun: DryRun;
-  readonly blockedClients: BlockedClients | undefined;
-  /** The time of the entry. */
-  readonly now: number;
-  readonly maxOperations: number;
+export interface PlanningContext extends BatchContext {
   /** Schedules an operation that is too slow for this thread as the next batch, alone. This batch ends before it. */
   readonly defer: (operation: Operation, proposal: Proposal) => void;
 }
@@ -33,39 +23,36 @@ export function planBatch(
   last: number,
   planning: PlanningContext,
 ): { readonly batch: readonly PlannedWrite[]; readonly rest: readonly QueuedWrite[] } {
-  const { dryRun, blockedClients, now, maxOperations } = planning;
-  const deadline = cpuTime.now() + PLANNING_MS;
-  const batch: PlannedWrite[] = [];
-  let [operationCount, sizeBytes] = [0, 0];
+  const batch = new PlannedBatch(planning);
   for (const [index, item] of waiting.entries()) {
     const { operations, proposal } = item;
     const isPlan = typeof operations === "function";
     if (!isPlan && index > last) {
-      batch.push(item as PlannedWrite);
+      batch.writes.push(item as PlannedWrite);
       continue;
     }
-    const first = batch.length;
-    dryRun.begin();
-    const isOverlayValid = isPlan
-      ? runPlan(dryRun, operations, proposal, now, batch)
-      : runOperations(planning, operations, proposal, batch);
-    dryRun.begin();
-    const isOverlayInvalid = !isOverlayValid || blockedClients?.serve(dryRun.space, now, batch) === false;
-    if (isOverlayInvalid) blockedClients?.serveLater();
-    // Plans may write much more than was assumed, and the log refuses entries that are too large.
-    for (const planned of batch.slice(first)) {
-      operationCount += planned.operations.length;
-      for (const operation of planned.operations) sizeBytes += operationSize(operation);
-    }
-    const isFull = sizeBytes >= MAX_ENTRY_BYTES || operationCount >= maxOperations || dryRun.isFull;
-    if (isOverlayInvalid || isFull || ((isPlan || proposal.hasReads) && cpuTime.now() >= deadline))
-      return { batch, rest: waiting.slice(index + 1) };
+    planning.dryRun.begin();
+    if (!run(planning, item, batch)) batch.isOverlayValid = false;
+    batch.serveBlockedClients();
+    if (!batch.isOverlayValid) planning.blockedClients?.serveLater();
+    if (!batch.hasRoom || ((isPlan || proposal.hasReads) && !batch.hasTime))
+      return { batch: batch.writes, rest: waiting.slice(index + 1) };
   }
-  return { batch, rest: [] };
+  return { batch: batch.writes, rest: [] };
+}
+
+/** Returns false if the overlay no longer matches the batch. */
+function run(planning: PlanningContext, { operations, proposal }: QueuedWrite, batch: PlannedBatch): boolean {
+  if (typeof operations === "function") return runPlan(planning, operations, proposal, batch);
+  if (!proposal.planSteps) return runOperations(planning, operations, proposal, batch);
+  const planner = new PipelinePlanner(batch, proposal);
+  const isOverlayValid = proposal.planSteps(planner);
+  planner.end();
+  return isOverlayValid;
 }
 
 /** Returns false if the plan failed, which may have left changes in the overlay that will never be committed. */
-function runPlan(dryRun: DryRun, plan: Plan, proposal: Proposal, now: number, batch: PlannedWrite[]): boolean {
+function runPlan({ dryRun, now }: PlanningContext, plan: Plan, proposal: Proposal, batch: PlannedBatch): boolean {
   try {
     batch.push({ operations: plan(dryRun.space, now), proposal });
     return true;
@@ -81,21 +68,17 @@ function runPlan(dryRun: DryRun, plan: Plan, proposal: Proposal, now: number, ba
  * every member.
  */
 function runOperations(
-  { dryRun, defer, blockedClients }: PlanningContext,
+  { dryRun, defer }: PlanningContext,
   operations: readonly Operation[],
   proposal: Proposal,
-  batch: PlannedWrite[],
+  batch: PlannedBatch,
 ): boolean {
-  const { isPipeline = false, betweenOperations } = proposal;
+  const { isPipeline = false } = proposal;
   const taken: Operation[] = [];
   let isOverlayValid = true;
   try {
     for (const operation of proposal.isCancelled?.() ? [] : operations) {
       if (isPipeline && taken.length > 0 && dryRun.isFull) break;
-      if (betweenOperations && taken.length > 0) {
-        // As in Redis, a blocked client gets its item before the writer's next command can see it.
-        if (!isOverlayValid || blockedClients?.hasReadyKeys() || !betweenOperations(dryRun.space)) break;
-      }
       if (isPipeline) dryRun.begin();
       const outcome =
         isPipeline || operations.length === 1 ? dryRun.attemptUnlessLong(operation) : dryRun.attempt(operation);

@@ -9,12 +9,17 @@ export type WriteBarrier = () => Promise<void> | undefined;
 /** Receives the outcome of its operations: `count` answers from `first` on in `replies`, or the log's error. */
 export interface Proposal {
   /** Who proposed the operations, so that others can be told whose change it was. */
-  readonly author?: object;
+  readonly author?: object | undefined;
   /** Whether the operations are a pipeline, of which a prefix may be acknowledged and the rest proposed again. */
   readonly isPipeline?: boolean;
-  /** Called in a pipeline's dry run, if it has one. May read `space`. If it returns false, the pipeline ends there. */
-  readonly betweenOperations?: (space: Keyspace) => boolean;
-  /** Whether there must be a dry run for `betweenOperations`. */
+  /**
+   * Replaces the dry run of the operations, if there is one: what this gives to `planner` is logged instead. Returns
+   * false if it has left other changes in the overlay. Must not throw.
+   */
+  readonly planSteps?: (planner: StepPlanner) => boolean;
+  /** Whether the same client has a later proposal in the batch, and is only answered then. */
+  readonly isPart?: boolean;
+  /** Whether there must be a dry run for `planSteps`. */
   readonly hasReads?: boolean;
   /** Called after the dry run of all earlier writes. If it returns true, the operations are skipped. */
   readonly isCancelled?: (() => boolean) | undefined;
@@ -33,6 +38,19 @@ export interface Proposal {
  * earlier writes. The plan makes its changes there, and returns operations that make the same ones, for the log.
  */
 export type Plan = (space: Keyspace, now: number) => readonly Operation[];
+
+/** A mixed pipeline's access to the dry run of its batch. */
+export interface StepPlanner {
+  /** As for a `Plan`. */
+  readonly space: Keyspace;
+  readonly now: number;
+  /** Runs the operation and adds it. If it is too slow, this returns false; if it exceeds a limit, this throws. */
+  attempt(operation: Operation): boolean;
+  /** Adds an operation that has run on `space` already. */
+  add(operation: Operation): void;
+  /** Call this between two steps. Returns whether the batch takes another. */
+  nextStep(): boolean;
+}
 
 /** A slow plan, which runs asynchronously. Reads continue, but no other batch starts, so `space` stays valid. */
 export type LongPlan = (space: Keyspace, now: number, offload: Offload) => Promise<readonly Operation[]>;

@@ -22,7 +22,8 @@ import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { batchLength, MAX_ENTRY_OPERATIONS } from "./batch-size.ts";
 import { GroupCommitDelay } from "./group-commit-delay.ts";
-import { MAX_ENTRY_BYTES, planBatch, readsData, refuse, withoutDelayed } from "./planning.ts";
+import { MAX_ENTRY_BYTES } from "./planned-batch.ts";
+import { planBatch, readsData, refuse, withoutDelayed } from "./planning.ts";
 import type {
   BlockedClients,
   LongPlan,
@@ -79,7 +80,6 @@ export class Proposer {
   #queuedBytes = 0;
   #deferredBytes = 0;
   #pendingLong: QueuedLongWrite | undefined;
-  #retried: QueuedWrite | undefined;
   #hasLongWrite = false;
   #batchesInFlight = 0;
   #batchInFlight: readonly PlannedWrite[] = [];
@@ -113,7 +113,7 @@ export class Proposer {
   }
 
   propose(operations: readonly Operation[] | Plan, proposal: Proposal): void {
-    let sizeBytes = 0;
+    let sizeBytes = proposal.hasReads ? PLAN_BYTES : 0;
     if (typeof operations === "function") sizeBytes = PLAN_BYTES;
     else for (const operation of operations) sizeBytes += operationSize(operation);
     const backlogBytes = this.#queuedBytes + this.#deferredBytes;
@@ -147,11 +147,6 @@ export class Proposer {
   proposeLong(plan: LongPlan, proposal: Proposal): void {
     this.#pendingLong = { work: plan, proposal };
     this.#schedule();
-  }
-
-  /** Puts a plan that has just failed its dry run before all waiting writes, which may be later ones of its client. */
-  proposeNext(plan: Plan, proposal: Proposal): void {
-    this.#retried = { operations: plan, sizeBytes: PLAN_BYTES, proposal };
   }
 
   refuseWaiting(reason: unknown): void {
@@ -311,8 +306,8 @@ export class Proposer {
   /** Whether the estimated cost of all operations is low enough to skip the dry run. A plan's cost is unknown. */
   #isCheap(queued: readonly QueuedWrite[]): boolean {
     const estimate = new CostEstimate(this.#store.reader(), this.#limits.maxBytes * ENTRY_SHARE);
-    for (const { operations } of queued) {
-      if (typeof operations === "function") return false;
+    for (const { operations, proposal } of queued) {
+      if (typeof operations === "function" || proposal.hasReads) return false;
       for (const operation of operations)
         if (this.#hasManyArgs(operation) || !estimate.add(operation) || !estimate.isReliable) return false;
     }
@@ -333,8 +328,6 @@ export class Proposer {
     const planning = { dryRun, blockedClients: this.#blockedClients, now, maxOperations: this.#maxOperations, defer };
     const { batch, rest } = planBatch(queued, lastToDryRun, planning);
     if (rest.length > 0) this.#requeue(rest);
-    if (this.#retried) this.#requeue([this.#retried]);
-    this.#retried = undefined;
     return [batch, dryRun.peakBytes, record.isUsable ? record : undefined];
   }
 
@@ -373,7 +366,8 @@ export class Proposer {
    * share of the batch, so fewer and larger batches are faster (bench/results/kvstore.md).
    */
   #endBatch(queued: number): void {
-    this.#commitDelay.ended(this.#batchInFlight.length, queued, performance.now());
+    const answered = this.#batchInFlight.reduce((count, { proposal }) => count + (proposal.isPart ? 0 : 1), 0);
+    this.#commitDelay.ended(answered, queued, performance.now());
     this.#batchInFlight = [];
     this.#store.freezeClock();
     if (this.#hasLongWrite && this.#blockedClients?.hasReadyKeys()) this.#requeue([SERVE_BLOCKED_CLIENTS]);

@@ -22,9 +22,9 @@ import {
   keyword,
 } from "../command.ts";
 import { encoded } from "../encoded-reply.ts";
-import type { SessionCommand } from "../session/command.ts";
+import type { FirstAttempt, SessionCommand } from "../session/command.ts";
 import { forwardAcl } from "../session/forwarded.ts";
-import { type FirstAttempt, runPlanned } from "../session/planned.ts";
+import { runPlanned } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { runEverywhere } from "../session/setting-changes.ts";
 import { bytesOfWords, type Change, MAX_RULES_BYTES, planDeleteUsers, planSetUser } from "./acl-changes.ts";

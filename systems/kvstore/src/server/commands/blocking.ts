@@ -3,6 +3,7 @@
  * throwaway overlay of the data, and returns a reply and the operations to log (session/planned.ts). If the first
  * attempt finds nothing, the client waits in session/waiters.ts, which tries again when one of its keys changes.
  */
+
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { itemsOf, NULL_ARRAY, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
@@ -20,8 +21,8 @@ import {
   keysCounted,
   type WriteCommand,
 } from "../command.ts";
-import type { FindCommand, LongPlanCommand, SessionCommand } from "../session/command.ts";
-import { type FirstAttempt, runPlanned, writeNow, writeOrOffload } from "../session/planned.ts";
+import type { FindCommand, FirstAttempt, LongPlanCommand, SessionCommand } from "../session/command.ts";
+import { runPlanned, writeNow, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import type { WaitingCall } from "../session/waiters.ts";
 import { runUntilBlocked } from "./blocking-pipeline.ts";

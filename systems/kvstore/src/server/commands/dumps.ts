@@ -14,8 +14,8 @@ import { SHARDS_VERSION } from "../../store/versions.ts";
 import { atOnce, inTurns, type Steps } from "../../turns.ts";
 import type { Args, CommandResult, ExecutionContext, WriteCommand } from "../command.ts";
 import { readCommand } from "../command.ts";
-import type { Command, LongPlanCommand, PlanCommand } from "../session/command.ts";
-import { type FirstAttempt, runPlanned, writeNow } from "../session/planned.ts";
+import type { Command, FirstAttempt, LongPlanCommand, PlanCommand } from "../session/command.ts";
+import { runPlanned, writeNow } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import { edit } from "./edits.ts";
 
@@ -165,6 +165,7 @@ const restore: Command = {
   keys: [1, 1, 1],
   summary: "Makes a key from what DUMP has returned.",
   plan,
+  tryPlan,
   planLong,
   planYielding: (session, args, context) => inTurns(restoreSteps(session, args, context)),
   run: (session, args) => runPlanned(tryPlan, session, args, planLong),

@@ -68,6 +68,7 @@ export function luaCommand(
     ...traits,
     kind: "session",
     plan,
+    tryPlan: plan,
     planLong,
     run: (session, args) => runPlanned(plan, session, args, planLong),
   };

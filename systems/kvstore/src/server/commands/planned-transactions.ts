@@ -3,6 +3,7 @@
  * overlay of the data, and only their writes are logged. `#plan` tries this in one time slice. If that is too short, it
  * returns LONG, and `#planLong` starts over asynchronously, while reads continue and other writes wait.
  */
+
 import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { NULL_ARRAY, type Reply, SimpleString } from "../../reply.ts";
@@ -13,8 +14,8 @@ import { andThen, type MaybePromise, mapInTurns, Turn } from "../../turns.ts";
 import { checkWritable } from "../access.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";
 import { asCommandResult, type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
-import type { LongPlanCommand, SessionCommand } from "../session/command.ts";
-import { type FirstAttempt, readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
+import type { FirstAttempt, LongPlanCommand, SessionCommand } from "../session/command.ts";
+import { readOrOffload, runPlanned, runSessionCommand, writeOrOffload } from "../session/planned.ts";
 import type { Session } from "../session/session.ts";
 import type { WatchedKey } from "../session/transaction.ts";
 import { MANY_COMMANDS, mayYield, type QueuedInDatabase, ReplyBudget, someMayYield } from "./transaction-replies.ts";

@@ -18,7 +18,7 @@ import type { User } from "../acl/user.ts";
 import { type Args, fullNameOf, replyToWrite } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import { DEFAULT_USER } from "../session/client-state.ts";
-import type { Command, SessionCommand } from "../session/command.ts";
+import { type Command, isPublishing, type SessionCommand } from "../session/command.ts";
 import { queryOf } from "../session/planned.ts";
 import { admitRead } from "../session/read-access.ts";
 import { answerLongReads } from "../session/reads.ts";
@@ -221,8 +221,6 @@ function runInSession(session: Session, { command, args }: QueuedCommand, budget
   return reply;
 }
 
-const isPublishing = ({ command }: QueuedCommand): boolean => command.name === "publish" || command.name === "spublish";
-
 /**
  * Runs the deferred session commands. They touch no data, so other clients may be served in between. Published messages
  * stay in commit order with those of other transactions and scripts.
@@ -250,7 +248,7 @@ async function finish(
     deferredIndexes.push(index);
   if (deferredIndexes.length > 0) {
     const runAll = () => mapInTurns(deferredIndexes, runOne, turn);
-    const done = queued.some(isPublishing) ? afterCommit.run(runAll) : runAll();
+    const done = queued.some(({ command }) => isPublishing(command)) ? afterCommit.run(runAll) : runAll();
     if (done instanceof Promise) {
       // An invalidation must not come before the reply that it is about, nor a message before its subscription.
       session.holdPushes();

@@ -14,7 +14,7 @@ import { SlowLog } from "../activity/slow-log.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
 import type { Call, OnReplies } from "./call.ts";
-import type { Command } from "./command.ts";
+import { type Command, isScript } from "./command.ts";
 import type { Session } from "./session.ts";
 
 export interface CommandActivity {
@@ -70,11 +70,12 @@ export class CommandStats {
     };
   }
 
-  /** Records a mixed pipeline. Its writes and EXECs took `commitMs` each, and the other calls share `readMs`. */
+  /** Records a mixed pipeline. Its writes, scripts and EXECs took `commitMs` each, and the other calls share `readMs`. */
   mixed(session: Session, calls: readonly Call[], replies: readonly Reply[], commitMs: number, readMs: number): void {
     session.server.stats.commands += replies.length;
     const commits = calls.map(
-      (call) => call.kind === "write" || (call.kind === "session" && call.command.name === "exec"),
+      (call) =>
+        call.kind === "write" || (call.kind === "session" && (call.command.name === "exec" || isScript(call.command))),
     );
     const isWrite = (_: unknown, i: number): boolean => commits[i] === true;
     const isOther = (_: unknown, i: number): boolean => commits[i] === false;

@@ -3,6 +3,7 @@
  * run it on a throwaway overlay of the data, which gives its reply and the operations to log.
  */
 import type { Reply } from "../../reply.ts";
+import type { LONG } from "../../store/meter.ts";
 import type { MaybePromise } from "../../turns.ts";
 import {
   type Args,
@@ -26,6 +27,8 @@ export interface SessionCommand extends SessionCommandSpec {
   readonly runPipelined?: (session: Session, calls: readonly Args[]) => Promise<readonly Reply[]>;
   /** For commands that read and write atomically, such as EVAL. Transactions and scripts call it instead of `run`. */
   readonly plan?: PlanCommand;
+  /** `plan` within a time slice. A command that has it can be a step of a mixed pipeline. */
+  readonly tryPlan?: FirstAttempt;
   /** An asynchronous `plan`, used if that exceeds its time slice. Meanwhile reads continue and other writes wait. */
   readonly planLong?: LongPlanCommand;
   /** Replaces `plan` in a transaction or script that exceeded its time slice. May yield to other clients. */
@@ -37,6 +40,9 @@ export interface SessionCommand extends SessionCommandSpec {
 }
 
 export type PlanCommand = (session: Session, args: Args, context: ExecutionContext) => CommandResult;
+
+/** Like a PlanCommand, but it may return LONG to start again as a long plan. Its changes to the overlay are dropped. */
+export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandResult | typeof LONG;
 
 export type LongPlanCommand = (session: Session, args: Args, context: ExecutionContext) => Promise<CommandResult>;
 
@@ -50,7 +56,9 @@ export const sessionCommand = (definition: Omit<SessionCommand, "kind">): Sessio
 });
 
 /** RESTORE counts too: like a script, it never blocks, and changes nothing about its connection. */
-export const isScript = (command: Command): boolean => command.kind === "session" && command.planLong !== undefined;
+export const isScript = (command: Command): boolean => command.kind === "session" && command.tryPlan !== undefined;
+
+export const isPublishing = ({ name }: Command): boolean => name === "publish" || name === "spublish";
 
 export const isAllowedInScripts = (command: Command): boolean =>
   command.kind !== "session" ||

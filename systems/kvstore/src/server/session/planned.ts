@@ -28,17 +28,14 @@ import {
 } from "../command.ts";
 import { selectedBy } from "../databases.ts";
 import type { LongPlan, Offload, Plan, Proposal } from "../proposal.ts";
-import type { LongPlanCommand, PlanCommand, SessionCommand } from "./command.ts";
+import type { FirstAttempt, LongPlanCommand, SessionCommand } from "./command.ts";
 import type { Session } from "./session.ts";
 
 /** Why this member can't run plans now. Too few replicas is no reason, since the plan may turn out to only read. */
-function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
+export function refusalOfPlans({ log }: Backend): LeaseLogError | undefined {
   const refusal = log.refusal();
   return refusal?.code === "blocked" ? undefined : refusal;
 }
-
-/** Like a PlanCommand, but it may return LONG to start again as a long plan. Its changes to the overlay are dropped. */
-export type FirstAttempt = (...parameters: Parameters<PlanCommand>) => CommandResult | typeof LONG;
 
 /** Thrown when a plan returns LONG, since the proposer only discards the overlay of a plan that throws. */
 const RESTART = new KvStoreError("ended", "ERR the command must start again as a long plan");
@@ -98,7 +95,7 @@ export function runPlanned(
     const failed = (error: unknown): void => {
       if (planLong && error instanceof EarlyTimeoutError && retries++ < MAX_RETRIES) {
         longScript.end();
-        proposer.proposeNext(run, attempt);
+        proposer.propose(run, attempt);
       } else if (planLong && (error === RESTART || error instanceof ScriptLimitError))
         proposer.proposeLong(runLong, proposal);
       else proposal.failed(error);
@@ -123,15 +120,26 @@ export const proposalOf = (
   barrier: session.writeBarrier,
   acknowledged: () => {
     const { reply, afterCommit } = outcome();
-    const { server } = session;
-    const done = afterCommit?.length && server.afterCommit.run(() => mapInTurns(afterCommit, (action) => action()));
-    if (!(done instanceof Promise)) return answer(reply);
-    void done
-      .catch((error) => server.logger.error("a command failed unexpectedly", { error }))
-      .then(() => answer(reply));
+    runAfterCommit(session, afterCommit, () => answer(reply));
   },
   failed: (error) => answer(failureReply(session.server.backend, error)),
 });
+
+/** Runs side effects, such as messages, after those of all earlier commits. Then calls `done`. */
+export function runAfterCommit({ server }: Session, actions: CommandResult["afterCommit"], done: () => void): void {
+  if (!actions?.length) return void done();
+  const attempt = (action: () => unknown): unknown => {
+    try {
+      return action();
+    } catch (error) {
+      // Otherwise the rest of the batch would never be answered.
+      return server.logger.error("a command failed unexpectedly", { error });
+    }
+  };
+  const running = server.afterCommit.run(() => mapInTurns(actions, attempt));
+  if (running instanceof Promise) void running.then(done, done);
+  else done();
+}
 
 /** Runs a write on the context's overlay, as a part of a script or transaction. */
 export function writeNow(

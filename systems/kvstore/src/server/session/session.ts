@@ -15,6 +15,7 @@ import {
   checkVersions,
   checkWritable,
   failureReply,
+  INTERNAL_ERROR,
   reportDamage,
 } from "../access.ts";
 import { type ReadCommand, replyToWrite, runReadMetered, type WriteCommand } from "../command.ts";
@@ -195,8 +196,7 @@ export class Session {
     if (error instanceof KvStoreError && error.code === "wrong-slot")
       return calls.map(() => new ReplyError(error.message));
     this.server.logger.error("a command failed unexpectedly", { error });
-    const reply =
-      reportDamage(this.server.backend, error) ?? new ReplyError("ERR internal error; the server's log says more");
+    const reply = reportDamage(this.server.backend, error) ?? INTERNAL_ERROR;
     return calls.map(() => reply);
   }
 
