@@ -45,6 +45,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   kvstore: { args: ["--keys", "4000000"], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
+  "kvstore-counts": { needs: ["valkey-server"] },
   "kvstore-commits": { needs: ["valkey-server"] },
   recovery: { needs: ["kubectl", "valkey-server", "kvrocks"] },
   "kvstore-writes": { needs: ["redis-benchmark"] },

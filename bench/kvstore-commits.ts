@@ -7,13 +7,12 @@
  */
 import { strict as assert } from "node:assert";
 import { Client } from "../systems/kvstore/dist/client/client.js";
-import { readStatus } from "../systems/kvstore/dist/client/status.js";
 import { defer, withCleanup } from "./harness/cleanup.ts";
 import { alternate, inParallel, median, pluck, ratios, throughput } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
-import { HOST, type System, startAllIn, valkeyVersion } from "./kvstore/systems.ts";
+import { commitsOf, HOST, type System, startAllIn, valkeyVersion } from "./kvstore/systems.ts";
 import { withDelays } from "./kvstore-commits/delays.ts";
 import { JOBS, type Job, SET_UP, type Session } from "./kvstore-commits/jobs.ts";
 import { callRedis } from "./parts/redis.ts";
@@ -34,10 +33,6 @@ async function openSession({ name, port }: System, number: number): Promise<Sess
     },
   };
 }
-
-/** kvstore commits one entry at a time. */
-const commitsOf = async ({ name, port }: System): Promise<number> =>
-  name === "Valkey" ? Number.NaN : (await readStatus({ host: HOST, port, timeoutMs: 30_000 })).commitIndex;
 
 /** Jobs that end after the round don't count for its rate: once the load stops, WAITAOF can take a second. */
 async function runRound(system: System, job: Job) {

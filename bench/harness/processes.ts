@@ -98,6 +98,12 @@ export async function killTree(root: number): Promise<void> {
 export const threadCpuMicros = (pid: number, thread: number | string): number =>
   Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")[0]) / 1000;
 
+/** How many system calls of the thread have read or written so far. */
+export function threadIoCalls(pid: number, thread: number): number {
+  const counts = readFileSync(`/proc/${pid}/task/${thread}/io`, "utf8").matchAll(/^sysc[rw]: (\d+)/gm);
+  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
+}
+
 /** More exact than `cpuSeconds`, but without the time of threads that have ended. */
 export const cpuMicros = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadCpuMicros(pid, thread), 0);

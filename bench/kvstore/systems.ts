@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { connect, type Socket } from "node:net";
 import { join, resolve } from "node:path";
 import { eventually } from "@coracle/testing";
+import { readStatus } from "../../systems/kvstore/dist/client/status.js";
 import { type MemberProcess, ProcessGroup } from "../../systems/kvstore/dist/testing/process-group.js";
 import { defer, tempDir } from "../harness/cleanup.ts";
 import { inParallel, pluck } from "../harness/measure.ts";
@@ -98,11 +99,15 @@ export async function startKvstore(
   };
 }
 
-export const startAllIn = async (surroundings: Surroundings): Promise<System[]> => [
+export const startAllIn = async (surroundings?: Surroundings): Promise<System[]> => [
   await startValkey(surroundings),
   await startKvstore("sync", 3, ProcessGroup, HEAP_FLAG, surroundings),
   ...(await startBaseline(3, HEAP_FLAG, surroundings)),
 ];
+
+/** kvstore commits one entry at a time. */
+export const commitsOf = async ({ name, port }: System): Promise<number> =>
+  name === "Valkey" ? Number.NaN : (await readStatus({ host: HOST, port, timeoutMs: 30_000 })).commitIndex;
 
 /** Resolves once all members are in sync. */
 export async function settledPrimary(group: ProcessGroup): Promise<MemberProcess> {
