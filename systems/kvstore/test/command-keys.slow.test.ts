@@ -1,5 +1,6 @@
 /** Cluster clients, users' rights and the router all depend on which arguments of a command are its keys. */
-import { programIn } from "@coracle/testing";
+import { readFileSync } from "node:fs";
+import { programIn, root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import * as calls from "./support/bounded-calls.ts";
 import { received, send, wordsOf } from "./support/conversation.ts";
@@ -57,8 +58,11 @@ const OWN_COMMANDS = /^(put|read|delete|batchput|readrange)$/;
 /** These are about Redis' own workings. */
 const UNREPORTED = /^\+(skip_monitor|skip_slowlog|no_async_loading)$/;
 
+/** The guide must name exactly the commands that differ in this way. */
+const NOT_IN_SCRIPTS = /^(\w+)\S* has \+noscript$/;
+
 const INTENDED = [
-  /^(pubsub|command|info|lastsave|slowlog|cluster|asking|readonly|readwrite)\b\S* has \+noscript$/,
+  NOT_IN_SCRIPTS,
   // They show a part of CLUSTER NODES, and users without @admin have always had them.
   /^cluster\|(replicas|slaves) lacks \+@?(admin|dangerous)$/,
 ];
@@ -95,4 +99,7 @@ withServers("COMMAND describes every command and subcommand as the real servers 
   }
   expect(compared).toBeGreaterThan(300);
   expect(differences.filter((line) => !INTENDED.some((known) => known.test(line)))).toEqual([]);
+  const refused = new Set(differences.flatMap((line) => NOT_IN_SCRIPTS.exec(line)?.[1]?.toUpperCase() ?? []));
+  const guide = readFileSync(`${root}/docs/guides/kvstore-and-redis.md`, "utf8");
+  expect(/scripts can't call ([^.]+)/.exec(guide)?.[1]?.match(/[A-Z]+/g)).toEqual([...refused].sort());
 });

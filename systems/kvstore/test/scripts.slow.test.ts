@@ -37,6 +37,13 @@ const ALIKE: Readonly<Record<string, readonly string[]>> = {
     "return {bit.band(0xff, 0x0f), bit.bor(1, 6), bit.bxor(5, 1), bit.lshift(1, 31), bit.rshift(-1, 28), bit.arshift(-16, 2), bit.bnot(0)}",
     "return {bit.tohex(255), bit.tohex(255, 4), bit.tohex(255, -2), bit.rol(0x12345678, 12), bit.ror(0x12345678, 12), bit.bswap(0x12345678)}",
   ],
+  "commands about the server": [
+    "return {redis.call('pubsub', 'numsub', 'x'), redis.call('pubsub', 'channels'), redis.call('pubsub', 'numpat')}",
+    "return {#redis.call('info', 'server'):match('run_id:(%x+)'), redis.call('info'):match('role:(%a+)')}",
+    "redis.call('set', 'k', 1) redis.call('info', 'all') return redis.call('getdel', 'k')",
+    "return redis.call('pubsub', 'nosuch')",
+    "return redis.call('pubsub', 'numpat', 'x')",
+  ],
   "tonumber with a base": ["0xff", " 0XfF ", "+ff", "-ff", "-0", "-0x1", "0x", "-", "", "f f"].flatMap((text) =>
     [8, 16, 36].map((base) => `return tostring(tonumber('${text}', ${base}))`),
   ),

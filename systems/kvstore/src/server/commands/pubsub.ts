@@ -125,5 +125,5 @@ export const PUBSUB_COMMANDS: readonly SessionCommand[] = [
   unsubscribeCommand("sunsubscribe", "shard", "Stops listening to shard channels."),
   publishCommand("publish", "channel", "Sends a message to a channel."),
   publishCommand("spublish", "shard", "Sends a message to a shard channel."),
-  containerCommand("pubsub", "Tells about channels.", PUBSUB),
+  { ...containerCommand("pubsub", "Tells about channels.", PUBSUB), flags: ["allow-script"] },
 ];

@@ -15,6 +15,7 @@ import {
   hasArity,
   keysCounted,
   keyword,
+  subcommandOf,
 } from "../command.ts";
 import type { ScriptCache } from "../scripts/cache.ts";
 import { changesToFlush, changesToLoad, loadedSource } from "../scripts/loaded.ts";
@@ -52,7 +53,11 @@ export const resolver =
     if (!command) return UNKNOWN;
     if (!hasArity(command, args.length + 1)) return WRONG_ARITY;
     if (command.kind === "write") return command.asRead?.(args) ?? command;
-    return isAllowedInScripts(command) ? command : NOT_ALLOWED;
+    if (!isAllowedInScripts(command)) return NOT_ALLOWED;
+    if (!command.subcommands) return command;
+    const subcommand = subcommandOf(command, args);
+    if (!subcommand) return UNKNOWN;
+    return hasArity(subcommand, args.length + 1) ? command : WRONG_ARITY;
   };
 
 /** Whether the script says that it does not write. A script that is not known may write. */

@@ -101,7 +101,7 @@ export const SERVER_COMMANDS: readonly SessionCommand[] = [
   sessionCommand({
     name: "info",
     arity: -1,
-    flags: ["@dangerous"],
+    flags: ["@dangerous", "allow-script"],
     summary: "Tells about the server, in sections.",
     run: info,
   }),
