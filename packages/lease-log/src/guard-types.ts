@@ -102,6 +102,8 @@ export interface DataGuard {
   digests(): readonly MemberDigest[];
   /** How much has arrived of the last snapshot that this process was sent. */
   copiedBytes(): number | undefined;
+  /** About how long that snapshot is, if its sender has told. Exact once it is installed. */
+  copyTotalBytes?(): number | undefined;
   /** Ends a waiting `open`, and unlocks the folder. Stop the log first. */
   stop(): Promise<void>;
 }

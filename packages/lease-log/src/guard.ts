@@ -47,7 +47,7 @@ class Guard implements DataGuard {
   #hasAskedForRestart = false;
   #hasMadeRoom = false;
   #lastIgnoredFile: string | undefined;
-  #lastCopy: { readonly bytes: number } | undefined;
+  #lastCopy: { readonly bytes: number; readonly totalBytes: number } | undefined;
 
   constructor(options: DataGuardOptions, quarantine: Quarantine, unlock: () => Promise<void>) {
     this.#options = options;
@@ -164,6 +164,10 @@ class Guard implements DataGuard {
 
   copiedBytes(): number | undefined {
     return this.#lastCopy?.bytes;
+  }
+
+  copyTotalBytes(): number | undefined {
+    return this.#lastCopy?.totalBytes || undefined;
   }
 
   async stop(): Promise<void> {

@@ -39,15 +39,25 @@ export interface StateMachine {
   backpressure?(): Promise<unknown> | undefined;
   /** About how much the state takes on disk. If the log is larger, an empty member gets a snapshot. Must be cheap. */
   sizeBytes?(): number;
+  /** Set if a copy costs far less than a replay. An empty member then gets one unless the log is very short. */
+  readonly prefersSnapshot?: boolean;
   /**
    * A consistent copy of the state, taken while writes go on. `at` is the last entry that it includes. The caller
    * drains or destroys the stream. `sizeBytes` is about how much the state takes on disk. `owner` is for the log.
+   * `format` is the receiver's `snapshotFormat`: the copy must have that format, or an older one.
    */
-  snapshot(owner?: string): Promise<{
+  snapshot(
+    owner?: string,
+    format?: number,
+  ): Promise<{
     readonly at: Position;
     readonly chunks: AsyncIterable<Uint8Array>;
     readonly sizeBytes?: number;
+    /** About how much the chunks have, for the receiver's progress. Default: `sizeBytes`. */
+    readonly streamBytes?: number;
   }>;
+  /** The newest format that `restore` takes; default 0. It must take all older ones too, and tell them apart. */
+  readonly snapshotFormat?: number;
   /** Replaces the whole state. After a crash in the middle, the state must count as empty: `applied()` is {0,0}. */
   restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Makes everything applied durable, so that the log before it can be dropped. */

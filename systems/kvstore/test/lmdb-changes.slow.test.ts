@@ -1,7 +1,7 @@
 import { unpaced } from "@coracle/base/integrity";
 import { scrubLmdbFile } from "@coracle/base/lmdb";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { FILE_CHECKS } from "../src/store/integrity/scrub.ts";
+import { RowChecks } from "../src/store/integrity/row-checks.ts";
 import { applyChanges } from "../src/store/lmdb-changes.ts";
 import { openLmdb } from "../src/store/lmdb-file.ts";
 import { renew, tablesOf } from "../src/store/lmdb-table.ts";
@@ -28,7 +28,7 @@ function openFile() {
       renew(tables);
     }
   };
-  const scrub = () => scrubLmdbFile(dir, lmdb.meta, unpaced, FILE_CHECKS);
+  const scrub = () => scrubLmdbFile(dir, lmdb.meta, unpaced, new RowChecks());
   return { table: tables[0], write, scrub, nest: vi.spyOn(lmdb, "nest") };
 }
 

@@ -44,6 +44,8 @@ export interface IntegrityReport {
   readonly election?: ElectionReport | undefined;
   /** How much has arrived of the last copy of another member's data, in this run. Not all systems tell. */
   readonly copiedBytes?: number | undefined;
+  /** About how long that copy is. Exact once it is installed. */
+  readonly copyTotalBytes?: number | undefined;
   /** Of the check that is under way, from 0 to 1. */
   readonly progress?: number | undefined;
   /** The last check that ended, with the reason if it could not be completed, and the damage if it found some. */

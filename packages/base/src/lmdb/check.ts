@@ -12,6 +12,7 @@ import { DataFile, dataFileIn, unreadable } from "./data-file.ts";
 import { FreePages } from "./free-pages.ts";
 import type { Tree } from "./layout.ts";
 import { currentVersion, type Version, versionToOpen } from "./meta.ts";
+import type { VisitRow } from "./tree-page.ts";
 import { TreeWalk, type WalkOptions } from "./tree-walk.ts";
 
 /** A millisecond or two of work. */
@@ -27,6 +28,10 @@ export type CheckRow = (table: string, key: Buffer, value: Buffer) => string | u
 
 export interface CheckOptions {
   readonly checkRow?: CheckRow | undefined;
+  /** Takes the place of `checkRow`, and is faster: the visitor that it returns reads the table's rows in place. */
+  readonly visitTable?: ((table: string) => VisitRow) | undefined;
+  /** Tables that are not read. */
+  readonly skippedTables?: readonly string[] | undefined;
   /** All names that a table may have. LMDB would replace a table whose name is damaged by an empty one. */
   readonly tables?: readonly string[] | undefined;
 }
@@ -57,7 +62,7 @@ export async function checkClosedFile(
   const file = new DataFile(dir);
   try {
     const version = versionToOpen(file);
-    await new FileCheck(file, (read) => read(version), pace).run(extent, options);
+    for (const progress of new FileCheck(file, (read) => read(version)).run(extent, options)) await pace(progress);
   } finally {
     file.close();
   }
@@ -88,7 +93,7 @@ export async function scrubLmdbFile(
     }
   };
   try {
-    await new FileCheck(file, withVersion, pace).run("whole", options);
+    for (const progress of new FileCheck(file, withVersion).run("whole", options)) await pace(progress);
     failedToRead.delete(env);
   } catch (error) {
     if (codeOf(error) !== "EIO") throw error;
@@ -100,59 +105,65 @@ export async function scrubLmdbFile(
   }
 }
 
-class FileCheck {
+export const labelOf = (table: string): string => `table ${JSON.stringify(table)}`;
+
+/** Undefined if the table has been dropped. `start` is its key in the main tree. */
+export function findTable(file: DataFile, version: Version, start: Buffer): Tree | undefined {
+  let found: Tree | undefined;
+  const onTable = (key: Buffer, tree: Tree): void => {
+    if (key.equals(start)) found = tree;
+  };
+  new TreeWalk(file, { ...MAIN_TREE, start, onTable }).slice(version, version.main, 1);
+  return found;
+}
+
+const visitorOf = ({ checkRow, visitTable }: CheckOptions, table: string): VisitRow | undefined =>
+  visitTable?.(table) ?? (checkRow && ((row) => checkRow(table, row.key(), row.value())));
+
+export class FileCheck {
   readonly #file: DataFile;
   readonly #withVersion: WithVersion;
-  readonly #pace: Pace;
   readonly #first: Version;
   #maxSlicesPerTree = Number.POSITIVE_INFINITY;
   #checkedPages = 0;
 
-  constructor(file: DataFile, withVersion: WithVersion, pace: Pace) {
+  constructor(file: DataFile, withVersion: WithVersion) {
     this.#file = file;
     this.#withVersion = withVersion;
-    this.#pace = pace;
     this.#first = withVersion((version) => version);
   }
 
-  async run(extent: "whole" | "start", { checkRow, tables }: CheckOptions): Promise<void> {
-    const freePages = await this.#readFreeList();
+  /** Yields the progress after each slice. */
+  *run(extent: "whole" | "start", options: CheckOptions): Generator<number> {
+    const { tables, skippedTables } = options;
+    const freePages = yield* this.#readFreeList();
     const filePages = Math.floor(this.#file.sizeBytes / this.#first.pageBytes);
     if (extent === "start" && freePages.hasAllFrom(filePages)) this.#maxSlicesPerTree = 1;
     const tableKeys: Buffer[] = [];
     const onTable = (key: Buffer): void => void tableKeys.push(Buffer.from(key));
-    await this.#walk(({ main }) => main, { ...MAIN_TREE, freePages, onTable, onRow: checkRow?.bind(undefined, "") });
+    yield* this.#walk(({ main }) => main, { ...MAIN_TREE, freePages, onTable, onRow: visitorOf(options, "") });
     for (const key of tableKeys) {
       const name = key.toString().replace(/\0$/, "");
-      const label = `table ${JSON.stringify(name)}`;
+      const label = labelOf(name);
       if (tables && !(tables.includes(name) && key.at(-1) === 0))
         throw this.#file.damaged(`it has an unknown ${label}`);
-      const onRow = checkRow?.bind(undefined, name);
-      await this.#walk((version) => this.#findTable(version, key), { label, freePages, onRow });
+      if (skippedTables?.includes(name)) continue;
+      const onRow = visitorOf(options, name);
+      yield* this.#walk((version) => findTable(this.#file, version, key), { label, freePages, onRow });
     }
   }
 
-  async #readFreeList(): Promise<FreePages> {
+  *#readFreeList(): Generator<number, FreePages> {
     const freePages = new FreePages(this.#first);
-    const onRow: WalkOptions["onRow"] = (_, record, { lastPage }) =>
-      freePages.add(record, lastPage) ? undefined : "a list of free pages is malformed";
-    await this.#walk(({ free }) => free, { ...FREE_LIST, onRow });
+    const onRow: WalkOptions["onRow"] = (row, { lastPage }) =>
+      freePages.add(row.value(), lastPage) ? undefined : "a list of free pages is malformed";
+    yield* this.#walk(({ free }) => free, { ...FREE_LIST, onRow });
     // Only now can the list's own pages be looked up in it.
-    await this.#walk(({ free }) => free, { ...FREE_LIST, freePages });
+    yield* this.#walk(({ free }) => free, { ...FREE_LIST, freePages });
     return freePages;
   }
 
-  /** Undefined if the table has been dropped. */
-  #findTable(version: Version, start: Buffer): Tree | undefined {
-    let found: Tree | undefined;
-    const onTable = (key: Buffer, tree: Tree): void => {
-      if (key.equals(start)) found = tree;
-    };
-    new TreeWalk(this.#file, { ...MAIN_TREE, start, onTable }).slice(version, version.main, 1);
-    return found;
-  }
-
-  async #walk(treeIn: (version: Version) => Tree | undefined, options: WalkOptions): Promise<void> {
+  *#walk(treeIn: (version: Version) => Tree | undefined, options: WalkOptions): Generator<number> {
     const walk = new TreeWalk(this.#file, options);
     const pagesBefore = this.#checkedPages;
     let first: readonly [Tree, changedBy: number] | undefined;
@@ -169,7 +180,7 @@ class FileCheck {
     for (let slices = 0, isComplete = false; !isComplete && slices < this.#maxSlicesPerTree; slices++) {
       isComplete = this.#withVersion(slice);
       this.#checkedPages = pagesBefore + walk.counts.leafPages + walk.counts.overflowPages;
-      await this.#pace(Math.min(1, this.#checkedPages / this.#first.lastPage));
+      yield Math.min(1, this.#checkedPages / this.#first.lastPage);
     }
   }
 }

@@ -6,6 +6,7 @@ import { codeOf, DamageError, messageOf } from "../errors.ts";
 
 export const dataFileIn = (dir: string): string => join(dir, "data.mdb");
 
+/** The open data file of a folder. It stays the same file if another takes its name. */
 export class DataFile {
   readonly #path: string;
   readonly #fd: number;

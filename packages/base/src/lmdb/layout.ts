@@ -1,7 +1,19 @@
 /** The structures of mdb.c, as offsets in bytes. */
 
-/** `MDB_page`. `lower`, `upper` and the pointers to nodes count from the end of the header. */
-export const PAGE = { number: 0, transaction: 8, flags: 18, lower: 20, upper: 22, pages: 20, header: 24 } as const;
+/**
+ * `MDB_page`. `lower`, `upper` and the pointers to nodes count from the end of the header. `table` is `mp_pad`, which LMDB
+ * reads only in tables with duplicates. Packed pages have their table's number there.
+ */
+export const PAGE = {
+  number: 0,
+  transaction: 8,
+  table: 16,
+  flags: 18,
+  lower: 20,
+  upper: 22,
+  pages: 20,
+  header: 24,
+} as const;
 export const PAGE_FLAGS = { branch: 1, leaf: 2, overflow: 4, meta: 8 } as const;
 export const META_PAGES = 2;
 
@@ -13,6 +25,10 @@ export const NODE_FLAGS = { overflow: 1, table: 2 } as const;
 export const OVERFLOW = { first: 0, transaction: 8, pages: 16, bytes: 24 } as const;
 
 export const TREE_BYTES = 48;
+/** `CURSOR_STACK` of mdb.c. */
+export const MAX_DEPTH = 32;
+/** A flag of a tree. */
+export const INTEGER_KEYS = 0x08;
 
 /** `MDB_db`. */
 export interface Tree {
@@ -36,6 +52,11 @@ export const NO_PAGE = -1;
 export const int64At = (bytes: Buffer, offset: number): number =>
   bytes.readUInt32LE(offset) + bytes.readInt32LE(offset + 4) * 2 ** 32;
 
+export function setInt64(bytes: Buffer, offset: number, value: number): void {
+  bytes.writeUInt32LE(value >>> 0, offset);
+  bytes.writeInt32LE(Math.floor(value / 2 ** 32), offset + 4);
+}
+
 export const treeAt = (bytes: Buffer, offset: number): Tree => ({
   flags: bytes.readUInt16LE(offset + 4),
   depth: bytes.readUInt16LE(offset + 6),
@@ -47,3 +68,12 @@ export const treeAt = (bytes: Buffer, offset: number): Tree => ({
   },
   root: int64At(bytes, offset + 40),
 });
+
+export function treeBytes({ flags, depth, counts, root }: Tree): Buffer {
+  const bytes = Buffer.alloc(TREE_BYTES);
+  bytes.writeUInt16LE(flags, 4);
+  bytes.writeUInt16LE(depth, 6);
+  const numbers = [counts.branchPages, counts.leafPages, counts.overflowPages, counts.rows, root];
+  for (const [index, number] of numbers.entries()) setInt64(bytes, 8 + 8 * index, number);
+  return bytes;
+}

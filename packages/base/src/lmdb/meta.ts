@@ -6,14 +6,26 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { DataFile } from "./data-file.ts";
-import { int64At, META_PAGES, PAGE, PAGE_FLAGS, type Tree, treeAt } from "./layout.ts";
+import {
+  INTEGER_KEYS,
+  int64At,
+  META_PAGES,
+  PAGE,
+  PAGE_FLAGS,
+  setInt64,
+  type Tree,
+  treeAt,
+  treeBytes,
+} from "./layout.ts";
 
 /** `MDB_meta`, after the header of its page. */
 const AT = { magic: 24, format: 28, pageBytes: 48, free: 48, main: 96, lastPage: 144, transaction: 152, boot: 160 };
 const META_BYTES = 168;
 const MAGIC = 0xbeefc0de;
-const FORMAT = 2;
-const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
+/** `MDB_DATA_VERSION` of the npm package's own LMDB. */
+export const LMDB_FORMAT = 2;
+/** The sizes that a file's pages may have, in bytes. Each opens on any machine. */
+export const PAGE_SIZES: readonly number[] = [4096, 8192, 16384, 32768, 65536];
 /** Among the flags of the free list: the transaction was not synced yet when this record was written. */
 const UNSYNCED = 0x1000;
 /** LMDB counts the pages that a transaction allocates and frees again, but does not write them. */
@@ -99,7 +111,7 @@ function readUntorn(file: DataFile, length: number): Buffer {
 const isMetaPage = (page: Buffer): boolean =>
   page.readUInt16LE(PAGE.flags) === PAGE_FLAGS.meta &&
   page.readUInt32LE(AT.magic) === MAGIC &&
-  page.readUInt16LE(AT.format) === FORMAT;
+  page.readUInt16LE(AT.format) === LMDB_FORMAT;
 
 function metaAt(bytes: Buffer, offset: number): Meta {
   const free = treeAt(bytes, offset + AT.free);
@@ -114,6 +126,24 @@ function metaAt(bytes: Buffer, offset: number): Meta {
     isSynced: (free.flags & UNSYNCED) === 0,
     boot: int64At(bytes, offset + AT.boot),
   };
+}
+
+/** For a new file. Both pages name this version as synced, and no boot. So LMDB opens it whichever it picks. */
+export function metaPages({ transaction, pageBytes, lastPage, free, main }: Version): Buffer {
+  const pages = Buffer.alloc(META_PAGES * pageBytes);
+  for (const each of [transaction, transaction + 1]) {
+    const page = pages.subarray((each % META_PAGES) * pageBytes);
+    setInt64(page, PAGE.number, each % META_PAGES);
+    page.writeUInt16LE(PAGE_FLAGS.meta, PAGE.flags);
+    page.writeUInt32LE(MAGIC, AT.magic);
+    page.writeUInt32LE(LMDB_FORMAT, AT.format);
+    page.set(treeBytes({ ...free, flags: INTEGER_KEYS }), AT.free);
+    page.writeUInt32LE(pageBytes, AT.pageBytes);
+    page.set(treeBytes(main), AT.main);
+    setInt64(page, AT.lastPage, lastPage);
+    setInt64(page, AT.transaction, each);
+  }
+  return pages;
 }
 
 /** The first group of the kernel's boot id, which is what `mdb_env_open` stores. */

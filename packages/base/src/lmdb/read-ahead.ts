@@ -5,7 +5,7 @@
 import { DataFile } from "./data-file.ts";
 import { int64At, NODE, NODE_FLAGS, OVERFLOW, PAGE, type Tree, treeAt } from "./layout.ts";
 import { currentVersion } from "./meta.ts";
-import { childOf, keyOf, valueStart } from "./tree-page.ts";
+import { childOf, keyOf, nodeAt, valueStart } from "./tree-page.ts";
 
 /** More than any real tree has, so that a damaged one can't lead in circles. */
 const MAX_DEPTH = 16;
@@ -95,8 +95,6 @@ class PageReader {
     return this.#file.read(target, position);
   }
 }
-
-const nodeAt = (page: Buffer, index: number): number => PAGE.header + page.readUInt16LE(PAGE.header + 2 * index);
 
 /** The last node whose key is at most `key`, or else the first. */
 function lastIndexUpTo(page: Buffer, count: number, key: Buffer): number {

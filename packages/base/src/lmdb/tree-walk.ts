@@ -2,10 +2,11 @@
 import type { DataFile } from "./data-file.ts";
 import type { FreePages } from "./free-pages.ts";
 import {
+  INTEGER_KEYS,
   int64At,
+  MAX_DEPTH,
   META_PAGES,
   NO_PAGE,
-  NODE,
   NODE_FLAGS,
   OVERFLOW,
   PAGE,
@@ -16,17 +17,26 @@ import {
   treeAt,
 } from "./layout.ts";
 import type { Version } from "./meta.ts";
-import { areInOrder, childOf, type KeyOrder, type KeyRange, keyOf, nodesOf, valueStart } from "./tree-page.ts";
+import {
+  areInOrder,
+  byteOrder,
+  childOf,
+  countNodes,
+  flagsOf,
+  integerOrder,
+  type KeyOrder,
+  type KeyRange,
+  keyOf,
+  nodeAt,
+  PageRow,
+  valueBytesOf,
+  valueStart,
+} from "./tree-page.ts";
 
-/** `CURSOR_STACK` of mdb.c. */
-const MAX_DEPTH = 32;
 /** The flags of a tree that decide how its keys and values are ordered. */
 const ORDER_FLAGS = 0x7e;
-const INTEGER_KEYS = 0x08;
 /** What a row costs beside its bytes. */
 const ROW_COST_BYTES = 128;
-
-const compareIntegers: KeyOrder = (a, b) => (a.length === 8 && b.length === 8 ? int64At(a, 0) - int64At(b, 0) : 0);
 
 export interface WalkOptions {
   /** For messages. */
@@ -35,7 +45,7 @@ export interface WalkOptions {
   readonly start?: Buffer;
   readonly freePages?: FreePages;
   /** Returns what is wrong with the row. Without it, large values are not read. */
-  readonly onRow?: ((key: Buffer, value: Buffer, version: Version) => string | undefined) | undefined;
+  readonly onRow?: ((row: PageRow, version: Version) => string | undefined) | undefined;
   /** Only the main tree may hold tables. */
   readonly onTable?: (key: Buffer, tree: Tree) => void;
 }
@@ -43,9 +53,7 @@ export interface WalkOptions {
 interface Page {
   readonly number: number;
   readonly bytes: Buffer;
-  readonly nodes: Uint32Array;
-  /** A branch has no key for its first child. */
-  readonly keys: readonly Buffer[];
+  readonly count: number;
 }
 
 export class TreeWalk {
@@ -56,6 +64,7 @@ export class TreeWalk {
   readonly #compare: KeyOrder;
   /** One for each level of the tree, and number 0 for large values. */
   readonly #buffers: Buffer[] = [];
+  readonly #row = new PageRow();
   #nextKey: Buffer | undefined;
   #budgetBytes = 0;
   #rootTransaction = 0;
@@ -63,7 +72,7 @@ export class TreeWalk {
   constructor(file: DataFile, options: WalkOptions) {
     this.#file = file;
     this.#options = options;
-    this.#compare = options.hasIntegerKeys ? compareIntegers : Buffer.compare;
+    this.#compare = options.hasIntegerKeys ? integerOrder : byteOrder;
     this.#nextKey = options.start;
   }
 
@@ -82,54 +91,70 @@ export class TreeWalk {
     return depth === 0 || this.#visit(version, root, depth, {});
   }
 
+  /** Makes the row that is being visited the last of its slice. */
+  endSlice(): void {
+    this.#budgetBytes = 0;
+  }
+
   #visit(version: Version, number: number, level: number, range: KeyRange): boolean {
     const isLeaf = level === 1;
     const bytes = this.#read(version, number, this.#buffer(level, version.pageBytes), isLeaf ? "leaf" : "branch");
     const transaction = int64At(bytes, PAGE.transaction);
     this.#checkUse(version, number, 1, transaction);
     this.#rootTransaction ||= transaction;
-    const nodes = nodesOf(bytes, isLeaf) ?? this.#fail(number, "is malformed");
-    const keys = Array.from(nodes.subarray(isLeaf ? 0 : 1), (node) => keyOf(bytes, node));
-    if (!areInOrder(keys, range, this.#compare)) this.#fail(number, "has keys out of order");
-    const page = { number, bytes, nodes, keys };
+    const count = countNodes(bytes, isLeaf) ?? this.#fail(number, "is malformed");
+    // A branch has no key for its first child.
+    if (!areInOrder(bytes, isLeaf ? 0 : 1, count, range, this.#compare)) this.#fail(number, "has keys out of order");
+    const page = { number, bytes, count };
     return isLeaf ? this.#visitRows(version, page) : this.#visitChildren(version, page, level, range);
   }
 
-  #visitChildren(version: Version, { bytes, nodes, keys }: Page, level: number, range: KeyRange): boolean {
-    for (const [index, node] of nodes.entries()) {
-      const [low, high] = [keys[index - 1] ?? range.low, keys[index] ?? range.high];
-      if (high && this.#nextKey && this.#compare(high, this.#nextKey) <= 0) continue;
-      if (!this.#visit(version, childOf(bytes, node), level - 1, { low, high })) return false;
+  #visitChildren(version: Version, { bytes, count }: Page, level: number, range: KeyRange): boolean {
+    let index = 0;
+    while (index + 1 < count && this.#compareWithNext(bytes, index + 1) <= 0) index++;
+    for (let low = index === 0 ? range.low : keyOf(bytes, nodeAt(bytes, index)); index < count; index++) {
+      const high = index + 1 < count ? keyOf(bytes, nodeAt(bytes, index + 1)) : range.high;
+      if (!this.#visit(version, childOf(bytes, nodeAt(bytes, index)), level - 1, { low, high })) return false;
+      low = high;
     }
     this.counts.branchPages++;
     return true;
   }
 
   #visitRows(version: Version, page: Page): boolean {
-    for (const [index, key] of page.keys.entries()) {
-      if (this.#nextKey && this.#compare(key, this.#nextKey) < 0) continue;
-      this.#nextKey = this.#budgetBytes > 0 ? undefined : Buffer.from(key);
+    const { bytes, count } = page;
+    let index = 0;
+    while (index < count && this.#compareWithNext(bytes, index) < 0) index++;
+    for (; index < count; index++) {
+      const node = nodeAt(bytes, index);
+      this.#nextKey = this.#budgetBytes > 0 ? undefined : Buffer.from(keyOf(bytes, node));
       if (this.#nextKey) return false;
-      this.#visitRow(version, page, page.nodes[index] as number, key);
+      this.#visitRow(version, page, node);
       this.counts.rows++;
     }
     this.counts.leafPages++;
     return true;
   }
 
-  #visitRow(version: Version, { number, bytes }: Page, node: number, key: Buffer): void {
+  /** Positive for all nodes once the walk has resumed. */
+  #compareWithNext(page: Buffer, index: number): number {
+    const next = this.#nextKey;
+    return next ? this.#compare(page, nodeAt(page, index), next, 0, next.length) : 1;
+  }
+
+  #visitRow(version: Version, { number, bytes }: Page, node: number): void {
     const { onRow, onTable } = this.#options;
-    const flags = bytes.readUInt16LE(node + NODE.flags);
-    const length = bytes.readUInt32LE(node + NODE.valueBytes);
+    const flags = flagsOf(bytes, node);
+    const length = valueBytesOf(bytes, node);
     const start = valueStart(bytes, node);
-    this.#budgetBytes -= ROW_COST_BYTES + key.length + length;
+    this.#budgetBytes -= ROW_COST_BYTES + start - node + length;
     if (onTable && flags === NODE_FLAGS.table && length === TREE_BYTES) {
-      onTable(key, treeAt(bytes, start));
+      onTable(keyOf(bytes, node), treeAt(bytes, start));
       return;
     }
     if (flags > NODE_FLAGS.overflow) this.#fail(number, "has a row of an unknown kind");
-    const large = flags === NODE_FLAGS.overflow && this.#largeValue(version, bytes.subarray(start), length);
-    const problem = onRow?.(key, large || bytes.subarray(start, start + length), version);
+    const large = flags === NODE_FLAGS.overflow ? this.#largeValue(version, bytes.subarray(start), length) : undefined;
+    const problem = onRow?.(this.#row.moveTo(bytes, node, large), version);
     if (problem) throw this.#file.damaged(`${problem} (page ${number} of ${this.#options.label})`);
   }
 
@@ -167,7 +192,7 @@ export class TreeWalk {
     const kept = this.#buffers[level];
     const buffer = kept && kept.length >= length ? kept : Buffer.alloc(length);
     this.#buffers[level] = buffer;
-    return buffer.subarray(0, length);
+    return buffer.length === length ? buffer : buffer.subarray(0, length);
   }
 
   #fail(page: number, what: string): never {

@@ -10,7 +10,7 @@ import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, type SystemDeployment } from "../deployment.ts";
 import { CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { measureCatchUp } from "../integrity/catch-up.ts";
+import { CopyProgress, measureCatchUp, reportOf } from "../integrity/catch-up.ts";
 import { findLosses, lossesText } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes } from "../losses/retain.ts";
@@ -98,6 +98,8 @@ async function keep(
   return [...keys, ...(await retainVolumes(call, context.kube, stored, { isLastCopy }))];
 }
 
+const ASK_POD_EVERY_MS = 1000;
+
 async function replace(
   { home }: CommandContext,
   context: BackupContext,
@@ -111,14 +113,23 @@ async function replace(
   await renewed();
   const module = await backupModuleOf(deployment.system);
   await module?.fillDisk?.(context, { pod: nameOf(pod), parent: await scratchFolder(home) });
+  const copy = new CopyProgress();
+  let askedAtMs = 0;
   const hasCaughtUp = async (): Promise<boolean> => {
     const current = await kube.get(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
     if (current === undefined || current.metadata?.uid === pod.metadata?.uid) return false;
-    if (!isPodReady(current)) await acceptLoss(deployment, current);
-    return isPodReady(current);
+    if (isPodReady(current)) return true;
+    if (performance.now() - askedAtMs < ASK_POD_EVERY_MS) return false;
+    askedAtMs = performance.now();
+    await acceptLoss(deployment, current);
+    for (const member of dataPodsOf(deployment.system.integrity, [current])) copy.update(await reportOf(kube, member));
+    return false;
   };
-  await waitFor(context, `${nameOf(pod)} to catch up`, hasCaughtUp, async () =>
-    measureCatchUp(kube, nameOf(pod), dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
+  await waitFor(
+    context,
+    () => `${nameOf(pod)} to catch up${copy.suffix}`,
+    hasCaughtUp,
+    async () => measureCatchUp(kube, nameOf(pod), dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
   );
 }
 

@@ -63,6 +63,7 @@ export class Integrity {
 
   readonly calls: CallHandlers = {
     clock: () => this.#settings.wallClock(),
+    "snapshot-format": () => this.#settings.stateMachine.snapshotFormat ?? 0,
     digest: (request, from) => (this.#isPrimary(from) ? this.comparison.digest(request) : undefined),
     compared: (result, from) => void (this.#isPrimary(from) && this.comparison.judge(result)),
     "prepare-skip": (entry) => this.#skips.prepare(entry),

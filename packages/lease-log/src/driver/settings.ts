@@ -27,7 +27,7 @@ export interface GuardHooks {
   onDamage(damage: Damage): void;
   onRepairGranted(): void;
   /** A snapshot begins to arrive. `received` is kept up to date. */
-  onCopy(received: { readonly bytes: number }): void;
+  onCopy(received: { readonly bytes: number; readonly totalBytes: number }): void;
   onTick(disk: { readonly isWhole: boolean; readonly isFull: boolean }): void;
   makeRoom(): void;
   restart(reason: string): void;

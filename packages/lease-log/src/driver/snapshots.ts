@@ -6,6 +6,7 @@
 import { whileReading } from "@coracle/base/readers";
 import type { WireEndpoint } from "@coracle/wire";
 import { LeaseLogError } from "../errors.ts";
+import { callsOver } from "../integrity/peer-calls.ts";
 import type { Position } from "../types.ts";
 import { isNoSpace } from "./disk-full.ts";
 import type { Settings } from "./settings.ts";
@@ -17,11 +18,14 @@ interface SnapshotOffer {
   readonly at: Position;
   /** About how many bytes the state takes on disk; 0 if the state machine doesn't tell, as in earlier versions. */
   readonly sizeBytes: number;
+  /** About how many bytes will come; 0 if unknown. */
+  readonly streamBytes: number;
 }
 
 const EMPTY_LOG_POSITION: Position = { epoch: 0, index: 0 };
 /** A log of up to this size is replayed in a moment. */
 const SHORT_LOG_BYTES = 1 << 20;
+const FORMAT_TIMEOUT_MS = 10_000;
 
 export interface SnapshotHooks {
   /** Keeps the log after the current state, until the returned function is called. */
@@ -55,7 +59,8 @@ export class SnapshotExchange {
 
   /** A byte of the log costs more than a byte of a copy, since it is executed, and written twice. */
   get isCheaperThanLog(): boolean {
-    const stateBytes = this.#settings.stateMachine.sizeBytes?.() ?? Infinity;
+    const { stateMachine } = this.#settings;
+    const stateBytes = stateMachine.prefersSnapshot ? 0 : (stateMachine.sizeBytes?.() ?? Infinity);
     return this.#storage.bytesAfter(0) > Math.max(SHORT_LOG_BYTES, stateBytes);
   }
 
@@ -67,12 +72,15 @@ export class SnapshotExchange {
     const files = { dir, sizeBytes: () => this.#storage.sizeBytes };
     const unpin = this.#hooks.pin();
     try {
-      const { at, chunks, sizeBytes } = await stateMachine.snapshot(owner).catch(this.#reportAndThrow);
+      const format = stateMachine.snapshotFormat === undefined ? 0 : await this.#formatOf(endpoint, to);
+      const { at, chunks, sizeBytes, streamBytes } = await stateMachine
+        .snapshot(owner, format)
+        .catch(this.#reportAndThrow);
       const counter = { bytes: 0 };
       await whileReading({ owner, files }, chunks, (watched, deadline) =>
         endpoint.stream(
           to,
-          Buffer.from(JSON.stringify({ epoch, at, sizeBytes })),
+          Buffer.from(JSON.stringify({ epoch, at, sizeBytes, streamBytes })),
           countingBytes(this.#reportingErrors(watched), counter),
           AbortSignal.any([this.#abort.signal, deadline]),
         ),
@@ -92,6 +100,13 @@ export class SnapshotExchange {
     } finally {
       unpin();
     }
+  }
+
+  /** Releases before 0.4.0 don't know the question. */
+  async #formatOf(endpoint: WireEndpoint, replica: string): Promise<number> {
+    const format = await callsOver(endpoint)(replica, "snapshot-format", undefined, FORMAT_TIMEOUT_MS);
+    this.#abort.signal.throwIfAborted();
+    return format ?? 0;
   }
 
   async *#reportingErrors(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
@@ -137,14 +152,15 @@ export class SnapshotExchange {
   }
 
   /** Empties the log to make room, restores the state, and restarts the log where the state is, even on failure. */
-  async #install(from: string, { at }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
+  async #install(from: string, { at, streamBytes }: SnapshotOffer, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { stateMachine, clock, logger, metrics } = this.#settings;
     const startedAt = clock.now();
-    const counter = { bytes: 0 };
+    const counter = { bytes: 0, totalBytes: streamBytes };
     this.#settings.guard?.onCopy(counter);
     try {
       await this.#resetLog(EMPTY_LOG_POSITION);
       await stateMachine.restore(at, countingBytes(chunks, counter));
+      counter.totalBytes = counter.bytes;
     } catch (error) {
       if (isNoSpace(error)) this.#settings.guard?.makeRoom();
       throw error;
@@ -182,8 +198,9 @@ export class SnapshotExchange {
 /** Throws LeaseLogError `failed` on a malformed header. */
 function readOffer(header: Buffer): SnapshotOffer {
   try {
-    const { epoch, at, sizeBytes = 0 } = JSON.parse(header.toString("utf8")) as SnapshotOffer;
-    if ([epoch, at.epoch, at.index, sizeBytes].every(Number.isInteger)) return { epoch, at, sizeBytes };
+    const { epoch, at, sizeBytes = 0, streamBytes = sizeBytes } = JSON.parse(header.toString("utf8")) as SnapshotOffer;
+    if ([epoch, at.epoch, at.index, sizeBytes, streamBytes].every(Number.isInteger))
+      return { epoch, at, sizeBytes, streamBytes };
   } catch {
     // Malformed: throws below.
   }

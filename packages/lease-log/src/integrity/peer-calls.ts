@@ -6,6 +6,7 @@ import type { Position } from "../types.ts";
 /** Each method's request and answer. */
 interface Methods {
   clock: [undefined, number];
+  "snapshot-format": [undefined, number];
   digest: [DigestRequest, PartDigest | undefined];
   compared: [ComparisonResult, undefined];
   /** True unless the entry was applied. */

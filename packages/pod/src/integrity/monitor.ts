@@ -77,6 +77,7 @@ class Monitor implements IntegrityMonitor {
       warnings: source.warnings?.(),
       election: source.election?.(),
       copiedBytes: source.copiedBytes?.(),
+      copyTotalBytes: source.copyTotalBytes?.(),
       progress: this.#progress,
       lastCheck: this.#lastCheck,
       intactAgoMs: this.#intactAt === undefined ? undefined : Math.round(performance.now() - this.#intactAt),

@@ -28,6 +28,7 @@ export interface IntegritySource {
   election?(): ElectionReport | undefined;
   /** See `IntegrityReport.copiedBytes`. Must be cheap. */
   copiedBytes?(): number | undefined;
+  copyTotalBytes?(): number | undefined;
   /**
    * A leader's: those of all members from its last comparison. A chain's member: its own, at its newest final heights.
    * Must be cheap.

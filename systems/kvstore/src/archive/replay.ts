@@ -3,8 +3,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { BackupError } from "@coracle/backup";
 import type { LogEntry, RecoveryContext, ShardHistory } from "@coracle/backup/archive";
 import { KvStoreError } from "../errors.ts";
+import { PAGES_FORMAT } from "../store/page-copy/pieces.ts";
 import { openStore, type Store } from "../store/store.ts";
-import { BASE_FILE } from "./content.ts";
+import { baseFileOf, ContentDigest } from "./content.ts";
 import type { ReplayedShard } from "./slot-sources.ts";
 
 /** Nobody reads meanwhile, so changes are written only once there are many. */
@@ -57,7 +58,7 @@ async function loadBase(context: RecoveryContext, store: Store, history: ShardHi
   const time = new Date(base.timeMs).toISOString();
   context.log(`Shard ${shard}: loading the base backup of ${time}.`);
   try {
-    await store.restore(base.position, history.read(BASE_FILE));
+    await store.restore(base.position, history.read(baseFileOf(base.files)));
   } catch (cause) {
     if (!(cause instanceof KvStoreError && cause.code === "bad-snapshot")) throw cause;
     throw new BackupError("damaged", `Shard ${shard}'s base backup of ${time} is damaged. ${cause.message}`, { cause });
@@ -68,4 +69,12 @@ export function applyEntry(store: Store, { epoch, index, data }: LogEntry): void
   const next = store.applied().index + 1;
   if (index !== next) throw new BackupError("missing", `The archived log has entry ${index} in place of ${next}.`);
   store.apply([{ epoch, index, command: data }]);
+}
+
+/** The digest that a base backup of the store would have now, and its number of keys. This scrubs the data file too. */
+export async function contentOf(store: Pick<Store, "snapshot">, signal?: AbortSignal): Promise<ContentDigest> {
+  const content = new ContentDigest();
+  const { at, chunks } = await store.snapshot("a digest", PAGES_FORMAT);
+  for await (const _ of content.checkPages(at, chunks)) signal?.throwIfAborted();
+  return content;
 }

@@ -5,7 +5,7 @@ import { positionIn } from "../backup/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import type { MemberReport } from "../server/commands/archive.ts";
-import { BASE_FILE, ContentDigest, describeKeys } from "./content.ts";
+import { BASE_FILE, ContentDigest, describeKeys, PAGES_FILE } from "./content.ts";
 import { EventFinder, isWrite } from "./events.ts";
 import { CLOCK_TOLERANCE_MS, checkWrittenBy, readAfter } from "./log.ts";
 import { type Member, Members, type Seed } from "./members.ts";
@@ -109,10 +109,13 @@ export class KvSource implements BackupSource {
     signal.throwIfAborted();
     signal.addEventListener("abort", close);
     try {
-      const position = positionIn(await client.call("ARCHIVE", "BASE"));
+      // While an upgrade may still be rolled back, the older release must be able to restore the newest backup.
+      const isPages = report.servesPages && this.#members.known.every((member) => member.report.servesPages);
+      const position = positionIn(await client.call("ARCHIVE", isPages ? "PAGES" : "BASE"));
       const lastTimeMs = await this.#lastTimeAt(shard, position, signal);
       const content = new ContentDigest(report.slots);
-      await write(BASE_FILE, content.check(chunksFrom(client)));
+      if (isPages) await write(PAGES_FILE, content.checkPages(position, chunksFrom(client)));
+      else await write(BASE_FILE, content.check(chunksFrom(client)));
       const { digest, keys, storeTimeMs } = content;
       const timeMs = Math.max(lastTimeMs, storeTimeMs > lastTimeMs + CLOCK_TOLERANCE_MS ? 0 : storeTimeMs);
       return { position, timeMs, digest, summary: describeKeys(keys), isEmpty: keys === 0 };

@@ -37,7 +37,7 @@ export interface CompactedSizes {
   readonly afterBytes: number;
 }
 
-interface StoreParts {
+export interface StoreParts {
   readonly dir: string;
   readonly lmdb: LmdbFile;
   readonly tables: LmdbTables;

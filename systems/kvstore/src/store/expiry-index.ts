@@ -3,20 +3,20 @@ import { allocate, EMPTY } from "../buffers.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { ExpiringKey } from "./layer.ts";
 
-const TIME_BYTES = 6;
+export const INDEX_TIME_BYTES = 6;
 
 export function indexKey(timeMs: number, key: Uint8Array = EMPTY): Buffer {
-  const bytes = allocate(TIME_BYTES + key.length);
-  bytes.writeUIntBE(timeMs, 0, TIME_BYTES);
-  bytes.set(key, TIME_BYTES);
+  const bytes = allocate(INDEX_TIME_BYTES + key.length);
+  bytes.writeUIntBE(timeMs, 0, INDEX_TIME_BYTES);
+  bytes.set(key, INDEX_TIME_BYTES);
   return bytes;
 }
 
 /** Undefined for a key that is too short. */
 export const expiringKeyIn = (bytes: Buffer): ExpiringKey | undefined =>
-  bytes.length < TIME_BYTES
+  bytes.length < INDEX_TIME_BYTES
     ? undefined
-    : { key: bytes.subarray(TIME_BYTES), expiresAt: bytes.readUIntBE(0, TIME_BYTES) };
+    : { key: bytes.subarray(INDEX_TIME_BYTES), expiresAt: bytes.readUIntBE(0, INDEX_TIME_BYTES) };
 
 /** Selects the entries after `after` that expire before `timeMs`. */
 export const expiryRange = (after: ExpiringKey | undefined, timeMs?: number): RangeQuery => ({

@@ -11,7 +11,7 @@
  */
 import { pause } from "@coracle/base/async";
 import { type Damage, damageIn } from "@coracle/base/integrity";
-import { readAhead } from "@coracle/base/lmdb";
+import { DataFile, FileVersion, readAhead } from "@coracle/base/lmdb";
 import type { WatchedStream } from "@coracle/base/readers";
 import { ABORT, open, type RootDatabase } from "lmdb";
 import { KvStoreError } from "../errors.ts";
@@ -33,6 +33,9 @@ import {
 } from "./lmdb-rows.ts";
 import { type FileUse, useOf } from "./pages.ts";
 import { ReadAhead } from "./read-ahead.ts";
+import { TABLE_NAMES, type TableIndex } from "./table-names.ts";
+
+export { partsOf, type TableIndex, type TableSet } from "./table-names.ts";
 
 export interface ReadableTable {
   getBinary(key: Buffer): Buffer | undefined;
@@ -62,26 +65,19 @@ const READER_POLL_MS = 100;
 
 const TABLE_OPTIONS = { encoding: "binary", cache: false, keyEncoder } as const;
 
-/** One of the two table sets for the data, of which one is live. */
-export type TableSet = 0 | 1;
-
 /** One item per table, in the order: keys of table set 0, keys of set 1, parts of set 0, parts of set 1. */
 export type PerTable<T> = readonly [T, T, T, T];
-export type TableIndex = 0 | 1 | 2 | 3;
-export const partsOf = (tableSet: TableSet): TableIndex => (tableSet === 0 ? 2 : 3);
-
-export const TABLE_NAMES = {
-  meta: "facts",
-  data: ["data", "data-2", "parts", "parts-2"],
-  expiries: ["expiries", "expiries-2", "parts-expiries", "parts-expiries-2"],
-} as const;
 
 export interface FrozenView {
   readonly meta: ReadableTable;
   /** How many rows each table has by LMDB's own count. */
   readonly rowCounts: readonly number[];
   rows(tableIndex: TableIndex, query?: RangeQuery): Iterable<Row>;
-  expiring(tableIndex: TableIndex, after: ExpiringKey | undefined): Iterable<ExpiringKey>;
+  expiring(
+    tableIndex: TableIndex,
+    after: ExpiringKey | undefined,
+    isSuspect: (key: Buffer) => boolean,
+  ): Iterable<ExpiringKey>;
   release(): void;
 }
 
@@ -110,6 +106,8 @@ export interface LmdbFile {
   release(): void;
   /** A view that stays the same while writes go on. Release it soon: it keeps old pages from being reused. */
   freeze(): FrozenView;
+  /** The pages of the last commit. They stay while a view of `renew` or `freeze` does that was made before. */
+  newestVersion(): FileVersion;
   /** The snapshots that are being read. `close` aborts them. */
   readonly copies: Set<WatchedStream<unknown>>;
   /** The file's size, and the free space in it that later writes reuse. Read this right after `renew`. */
@@ -143,9 +141,9 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     return error;
   };
   const openFile = () => openEnvironment({ dir, view: () => view, reported }, noSync);
-  let { env, meta, tables, allTables } = openFile();
+  let { env, file, meta, tables, allTables } = openFile();
   const closing = new AbortController();
-  let formerClosed: Promise<void> | undefined;
+  let formerClosed: Promise<unknown> | undefined;
   const release = (): void => {
     view?.transaction.done();
     view = undefined;
@@ -165,11 +163,12 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     renew,
     release,
     reopen: () => {
-      const [former, next] = [env, openFile()];
+      const [former, formerFile, next] = [env, file, openFile()];
       release();
-      ({ env, meta, tables, allTables } = next);
-      formerClosed = closeWhenUnread(former, closing.signal);
-      return formerClosed;
+      ({ env, file, meta, tables, allTables } = next);
+      const closed = closeWhenUnread(former, closing.signal).finally(() => formerFile.closeInBackground());
+      formerClosed = Promise.allSettled([formerClosed, closed]);
+      return closed;
     },
     // An aborted transaction has that effect.
     unloadFreeList: () => void meta.transactionSync(() => ABORT, (NO_SYNC_FLUSH | ABORTABLE) as never),
@@ -184,6 +183,7 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     },
     nest: (change) => meta.transactionSync(change, ABORTABLE as never),
     freeze: () => freeze(meta, tables),
+    newestVersion: () => new FileVersion(file),
     copies,
     get use() {
       return useOf(allTables);
@@ -200,11 +200,12 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
       if (isClosed) throw closedError();
     },
     close: async () => {
+      if (isClosed) return;
       isClosed = true;
       for (const copy of copies) await copy.abort(closedError());
       view?.transaction.done();
       closing.abort();
-      await Promise.all([formerClosed, env.close()]);
+      await Promise.all([formerClosed, env.close()]).finally(() => file.closeInBackground());
     },
   };
 }
@@ -231,7 +232,9 @@ function openEnvironment(file: OpenFile, noSync: boolean) {
       readAheadIn(file.dir, TABLE_NAMES.data[index]),
     );
   const tables = [rowTable(0), rowTable(1), rowTable(2), rowTable(3)] as const;
-  return { env, meta, tables, allTables: [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])] };
+  const allTables = [meta, ...tables.flatMap(({ data, expiries }) => [data, expiries])];
+  // Opened now, since a compaction renames its copy before this thread learns of it.
+  return { env, file: new DataFile(file.dir), meta, tables, allTables };
 }
 
 /** In LMDB's list of readers, a line ends with the number of a transaction while that is being read. */
@@ -253,7 +256,8 @@ function freeze(meta: Table, tables: PerTable<RowTable>): FrozenView {
     // lmdb counts in its current transaction, which is this one only until the next turn of the event loop.
     rowCounts: tables.map(({ data }) => countOf(data)),
     rows: (tableIndex, query = {}) => tables[tableIndex].rows(query, transaction),
-    expiring: (tableIndex, after) => tables[tableIndex].expiring(expiryRange(after), { transaction }),
+    expiring: (tableIndex, after, isSuspect) =>
+      tables[tableIndex].expiring(expiryRange(after), { transaction }, isSuspect),
     meta: { getBinary: (name) => read(meta, name, { transaction }) },
     release: () => transaction.done(),
   };

@@ -49,8 +49,8 @@ export interface RowTable {
   /** The length of what `get` would return. Does not verify the checksum. */
   lengthOf(key: Uint8Array): number | undefined;
   rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
-  /** Entries of the expiry index. They have no checksum, so each is compared with its row. */
-  expiring(query: RangeQuery, view?: View): Iterable<ExpiringKey>;
+  /** Entries of the expiry index. They have no checksum, so each suspect one is compared with its row: by default, all. */
+  expiring(query: RangeQuery, view?: View, isSuspect?: (key: Buffer) => boolean): Iterable<ExpiringKey>;
   put(key: Uint8Array, stored: Uint8Array): void;
   /** Brings about the first `count` rows into the page cache, before they are removed. */
   cacheFirst(count: number): void;
@@ -93,6 +93,10 @@ export function rowTableOf(
       throw reported(error);
     }
   };
+  const hasRow = ({ key, expiresAt }: ExpiringKey, from: View | undefined): boolean => {
+    const row = find(key, from);
+    return row !== undefined && firstExpiryIn(row) === expiresAt;
+  };
   return {
     data,
     expiries,
@@ -125,12 +129,11 @@ export function rowTableOf(
         throw reported(error);
       }
     },
-    *expiring(query, from = view()) {
+    *expiring(query, from = view(), isSuspect = () => true) {
       try {
         for (const key of expiries.getKeys(optionsOf(query, from?.transaction))) {
           const entry = expiringKeyIn(key);
-          const row = entry && find(entry.key, from);
-          if (!row || firstExpiryIn(row) !== entry.expiresAt)
+          if (!entry || (isSuspect(entry.key) && !hasRow(entry, from)))
             throw corrupt(dir, "its expiry index disagrees with a row");
           yield entry;
         }

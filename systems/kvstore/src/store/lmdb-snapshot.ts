@@ -6,7 +6,7 @@
 
 import { dataFileBytes } from "@coracle/base/lmdb";
 import { watchStream } from "@coracle/base/readers";
-import type { Position } from "@coracle/lease-log";
+import type { StateMachine } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
 import { corrupt } from "./damage.ts";
 import { DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY, MAIN_DB } from "./databases/directory.ts";
@@ -16,6 +16,8 @@ import { IMPORTING } from "./import-steps.ts";
 import type { Row } from "./keyspace.ts";
 import { type FrozenView, type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState, readTime } from "./meta-table.ts";
+import { pageCopyOf } from "./page-copy/send.ts";
+import { usedBytesOf } from "./pages.ts";
 import { RECORD_KEY, recordIn } from "./slot-ownership.ts";
 import { ownContent, slotsIn, unswapped } from "./slots/backup.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
@@ -26,29 +28,39 @@ import { valueIn } from "./value.ts";
 const MAX_COPIES = 32;
 
 /**
- * A replica's snapshot (`isForMember`) includes an unfinished restore. Read all chunks, or stop the iterator. It rejects
- * with `damaged` before the last frame if a row is corrupt or missing, and with ReaderError at a deadline.
+ * - `pages`: the whole state, with an unfinished restore, for another member (page-copy).
+ * - `base`: the same without deleted values, for the archive.
+ * - `rows`: the whole state in the form of snapshot.ts, which members and agents of all releases read.
+ * - `backup`: the data alone in that form.
+ */
+export type SnapshotKind = "pages" | "base" | "rows" | "backup";
+
+/**
+ * Read all chunks, or stop the iterator. It rejects with `damaged` before the last one if a row is corrupt or missing,
+ * and with ReaderError at a deadline.
  */
 export function snapshotOf(
   lmdb: LmdbFile,
   dir: string,
-  isForMember: boolean,
+  kind: SnapshotKind,
   owner: string,
-): { readonly at: Position; readonly chunks: AsyncIterable<Uint8Array>; readonly sizeBytes: number } {
+): Awaited<ReturnType<StateMachine["snapshot"]>> {
   lmdb.assertOpen();
   if (lmdb.copies.size >= MAX_COPIES)
     throw new KvStoreError("busy", `TRYAGAIN ${MAX_COPIES} backups and snapshots are being read already`);
   const frozen = lmdb.freeze();
   try {
-    const { at, frames } = framesOf(frozen, dir, isForMember);
-    const { sizeBytes, reusableBytes } = lmdb.use;
+    const { frames, ...facts } =
+      kind === "pages" || kind === "base"
+        ? pageCopyOf(lmdb.newestVersion(), dir, { keepsDeleted: kind === "pages" })
+        : { ...framesOf(frozen, dir, kind === "rows"), sizeBytes: usedBytesOf(lmdb.use) };
     const files = { dir, sizeBytes: () => dataFileBytes(dir) };
     const chunks = watchStream({ owner, files }, reportingDamage(frames, lmdb), () => {
       lmdb.copies.delete(chunks);
       frozen.release();
     });
     lmdb.copies.add(chunks);
-    return { at, chunks, sizeBytes: sizeBytes - reusableBytes };
+    return { ...facts, chunks };
   } catch (error) {
     frozen.release();
     throw lmdb.reported(error);
@@ -125,7 +137,10 @@ function* allRows(frozen: FrozenView, table: TableIndex, dir: string): Generator
   if (count !== expected) throw corrupt(dir, `${count} rows can be read from a table that has ${expected}`);
 }
 
-function* reportingDamage(frames: Iterable<Buffer>, lmdb: Pick<LmdbFile, "reported">): Generator<Buffer> {
+async function* reportingDamage(
+  frames: Iterable<Buffer> | AsyncIterable<Buffer>,
+  lmdb: Pick<LmdbFile, "reported">,
+): AsyncGenerator<Buffer> {
   try {
     yield* frames;
   } catch (error) {

@@ -11,10 +11,12 @@ import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
 import { rewoundTo } from "./clock.ts";
-import { type CompactedSizes, type CompactOptions, Compactor, NOT_NOW } from "./compaction.ts";
+import { type CompactedSizes, type CompactOptions, Compactor, NOT_NOW, type StoreParts } from "./compaction.ts";
+import { isNearlyFull } from "./disk-errors.ts";
 import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
+import { swapFile } from "./file-swap.ts";
 import { featuresOf } from "./format-features.ts";
 import { hasShardsFormat } from "./format-mark.ts";
 import { DIGEST_VERSION, digestPart } from "./integrity/content-digest.ts";
@@ -24,15 +26,16 @@ import { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
 import { type LmdbFile, type PerTable, partsOf, type TableSet } from "./lmdb-file.ts";
 import { copyOfChanges, layersOver, type Memtables, rowsOver } from "./lmdb-layers.ts";
-import { snapshotOf } from "./lmdb-snapshot.ts";
+import { type SnapshotKind, snapshotOf } from "./lmdb-snapshot.ts";
 import { type LmdbTables, renew, tablesOf } from "./lmdb-table.ts";
 import { LmdbWriter } from "./lmdb-writer.ts";
 import { readHasCollections, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
 import { type Query, runOperation } from "./operations.ts";
+import { PAGES_FORMAT } from "./page-copy/pieces.ts";
 import { bytesOfTables, type FileUse } from "./pages.ts";
 import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
-import { checkResumable, clearInterruptedRestore, installSnapshot } from "./restore.ts";
+import { checkResumable, clearInterruptedRestore, installSnapshot, replaceData } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { otherTableSet, StagedRestore } from "./staged-restore.ts";
@@ -58,6 +61,7 @@ const NO_QUERIES: Query = (_, name) => new ReplyError(`ERR '${name}' can't be pa
 
 export class LmdbStore implements Store {
   readonly dir: string;
+  readonly prefersSnapshot = true;
   readonly digestVersion = DIGEST_VERSION;
   hasHadDatabases: boolean;
   hasHadShardsFormat: boolean;
@@ -73,6 +77,7 @@ export class LmdbStore implements Store {
   readonly #stagedRestore: StagedRestore;
   readonly #writer: LmdbWriter;
   readonly #writeBehind: WriteBehind;
+  readonly #parts: StoreParts;
   readonly #compactor: Compactor;
   readonly #fileListeners: (() => void)[] = [];
   readonly #unlock: () => Promise<void>;
@@ -126,7 +131,7 @@ export class LmdbStore implements Store {
         if (this.problem?.code === "failed") options.onWriteFailure?.();
       },
     });
-    this.#compactor = new Compactor({
+    this.#parts = {
       ...{ dir, lmdb, tables: this.#tables, writer: this.#writer, writeBehind: this.#writeBehind },
       onReplaced: () => {
         for (const listener of this.#fileListeners) listener();
@@ -135,7 +140,8 @@ export class LmdbStore implements Store {
         this.#writeBehind.abandon();
         options.onWriteFailure?.();
       },
-    });
+    };
+    this.#compactor = new Compactor(this.#parts);
     // A write copies damaged pages into new ones, which then look sound.
     if (!options.ignoreDamage) lmdb.onDamage(() => this.#writeBehind.abandon());
     if (options.onDamage) lmdb.onDamage(options.onDamage);
@@ -367,7 +373,7 @@ export class LmdbStore implements Store {
 
   digest(cursor: string | undefined): PartDigest | undefined {
     const { live } = this.#stagedRestore.state;
-    return this.isRestoring ? undefined : digestPart([this.#layers[live], this.#layers[partsOf(live)]], cursor);
+    return this.isRestoring ? undefined : digestPart(this.#lmdb, this.#layers, live, cursor);
   }
 
   scrub(pace: Pace): Promise<void> {
@@ -391,25 +397,42 @@ export class LmdbStore implements Store {
     return sizeBytes - reusableBytes + pendingBytes;
   }
 
-  snapshot(owner = "a snapshot"): ReturnType<StateMachine["snapshot"]> {
-    return this.#takeSnapshot(true, owner);
+  /** Rows can overwrite the data file on a disk that has no room even for an empty second one. */
+  get snapshotFormat(): number {
+    return isNearlyFull(this.dir) ? 0 : PAGES_FORMAT;
+  }
+
+  snapshot(owner = "a snapshot", format = 0): ReturnType<StateMachine["snapshot"]> {
+    return this.#takeSnapshot(format >= PAGES_FORMAT ? "pages" : "rows", owner);
+  }
+
+  baseBackup(owner = "a base backup"): ReturnType<StateMachine["snapshot"]> {
+    return this.#takeSnapshot("base", owner);
   }
 
   backup(owner = "a backup"): ReturnType<StateMachine["snapshot"]> {
-    return this.#takeSnapshot(false, owner);
+    return this.#takeSnapshot("backup", owner);
   }
 
-  async #takeSnapshot(isForMember: boolean, owner: string): ReturnType<StateMachine["snapshot"]> {
+  async #takeSnapshot(kind: SnapshotKind, owner: string): ReturnType<StateMachine["snapshot"]> {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
     // Flush again while LMDB holds a partial entry: a large one may have been spilled during the wait.
     do await this.#writeBehind.drain();
     while (!this.#isRestoring && readProgress(this.#lmdb.meta));
     if (this.#isRestoring) throw new KvStoreError("failed", "The data is being copied from the primary; try again.");
-    return snapshotOf(this.#lmdb, this.dir, isForMember, owner);
+    return snapshotOf(this.#lmdb, this.dir, kind, owner);
   }
 
-  async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#replaceData(() => installSnapshot(this.#parts, at, chunks));
+  }
+
+  adopt(dir: string): Promise<void> {
+    return this.#replaceData(() => swapFile(this.#parts, dir));
+  }
+
+  async #replaceData(install: () => Promise<void>): Promise<void> {
     this.#isRestoring = true;
     // The snapshot is written by this thread, so it would not reach the copy.
     this.#compactor.cancel("the member is copying the primary's data");
@@ -419,8 +442,9 @@ export class LmdbStore implements Store {
       await this.#writeBehind.discard();
       this.#applied = ORIGIN;
       this.#resumed = undefined;
-      this.#timeMs = await installSnapshot(this.#lmdb, this.#tables, at, chunks, this.dir);
-      this.#applied = at;
+      await replaceData(this.#parts, install);
+      this.#timeMs = readTime(this.#lmdb.meta);
+      this.#applied = readPosition(this.#lmdb.meta, this.dir);
     } finally {
       const state = readRestoreState(this.#lmdb.meta);
       this.#stagedRestore.restored(state);

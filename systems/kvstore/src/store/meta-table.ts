@@ -97,12 +97,14 @@ export function writeMetadata(meta: MetaTable, metadata: StoreMetadata): void {
 
 /** Throws `damaged`. With a wrong position, the log would skip entries or apply them twice. */
 export function checkMetadata(meta: ReadableTable, dir: string): void {
+  if (!isMetadataIntact(meta)) throw corrupt(dir, "the record of the last applied entry has a wrong checksum");
+}
+
+export function isMetadataIntact(meta: ReadableTable): boolean {
   const time = meta.getBinary(TIME);
-  const isIntact =
-    time?.length === CHECKED_TIME_BYTES
-      ? time.readUInt32BE(TIME_BYTES) === checksumOf(meta, time)
-      : time?.length === (meta.getBinary(APPLIED) ? TIME_BYTES : undefined);
-  if (!isIntact) throw corrupt(dir, "the record of the last applied entry has a wrong checksum");
+  return time?.length === CHECKED_TIME_BYTES
+    ? time.readUInt32BE(TIME_BYTES) === checksumOf(meta, time)
+    : time?.length === (meta.getBinary(APPLIED) ? TIME_BYTES : undefined);
 }
 
 function checksumOf(meta: ReadableTable, time: Buffer): number {

@@ -5,57 +5,83 @@
 
 import type { Entry, Position } from "@coracle/lease-log";
 import { KvStoreError } from "../errors.ts";
+import type { StoreParts } from "./compaction.ts";
 import { corrupt } from "./damage.ts";
 import { diskFull } from "./disk-errors.ts";
+import { installPages } from "./file-swap.ts";
 import type { Row } from "./keyspace.ts";
 import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
 import { type LmdbTables, renew } from "./lmdb-table.ts";
 import { type FormatFeatures, isRestoring, markRestoring, unmarkRestoring, writeMetadata } from "./meta-table.ts";
+import { isPageCopy } from "./page-copy/pieces.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 
 /**
- * Resolves with the time of the last entry in the snapshot. Rejects with `bad-snapshot` or `disk-full`, and then leaves
- * the store empty. The store's metadata (meta-table.ts) says which tables are live afterwards. Nothing else may write
- * to LMDB meanwhile.
+ * Empties the store, and runs `install`. If that rejects, the store stays empty. Its metadata (meta-table.ts) says which
+ * tables are live afterwards. Nothing else may write to LMDB meanwhile.
  */
-export async function installSnapshot(
-  lmdb: LmdbFile,
-  tables: LmdbTables,
-  at: Position,
-  chunks: AsyncIterable<Uint8Array>,
-  dir: string,
-): Promise<number> {
-  let timeMs = 0;
-  let restoreState = NO_RESTORES;
-  let features: FormatFeatures = "none";
+export async function replaceData({ lmdb, tables }: StoreParts, install: () => Promise<void>): Promise<void> {
   wipe(lmdb, tables, markRestoring);
   try {
-    for await (const part of decodeSnapshot(chunks)) {
-      if ("header" in part) {
-        ({ timeMs, replacement: restoreState = NO_RESTORES } = part.header);
-        if (part.header.hasSplitStrings) features = "splitStrings";
-        else if (part.header.hasShardsFormat) features = "shards";
-        else if (part.header.areas) features = "databases";
-      } else if (lmdb.isFull) throw diskFull(dir);
-      else {
-        if (features === "none" && ("parts" in part || "stagedParts" in part)) features = "collections";
-        lmdb.transact(() => putAll(tables, restoreState.live, part));
-      }
-    }
+    await install();
   } catch (error) {
     wipe(lmdb, tables, unmarkRestoring);
     throw error;
   } finally {
     renew(tables);
   }
+}
+
+/** Takes pages or rows, within `replaceData`. Rejects with `bad-snapshot` or `disk-full`. */
+export async function installSnapshot(
+  store: StoreParts,
+  at: Position,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const source = withoutEmpty(chunks);
+  try {
+    const first = await source.next();
+    await (isPageCopy(first.value?.[0]) ? installPages : installRows)(store, at, beginningWith(first, source));
+  } finally {
+    await source.return(undefined);
+  }
+}
+
+async function* withoutEmpty(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) if (chunk.length > 0) yield chunk;
+}
+
+async function* beginningWith<T>(first: IteratorResult<T>, rest: AsyncIterator<T>): AsyncGenerator<T> {
+  for (let next = first; !next.done; next = await rest.next()) yield next.value;
+}
+
+async function installRows(
+  { lmdb, tables, dir }: StoreParts,
+  at: Position,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  let timeMs = 0;
+  let restoreState = NO_RESTORES;
+  let features: FormatFeatures = "none";
+  for await (const part of decodeSnapshot(chunks)) {
+    if ("header" in part) {
+      ({ timeMs, replacement: restoreState = NO_RESTORES } = part.header);
+      if (part.header.hasSplitStrings) features = "splitStrings";
+      else if (part.header.hasShardsFormat) features = "shards";
+      else if (part.header.areas) features = "databases";
+    } else if (lmdb.isFull) throw diskFull(dir);
+    else {
+      if (features === "none" && ("parts" in part || "stagedParts" in part)) features = "collections";
+      lmdb.transact(() => putAll(tables, restoreState.live, part));
+    }
+  }
   lmdb.transact(() => {
     writeMetadata(lmdb.meta, { position: at, timeMs, restoreState, features });
     unmarkRestoring(lmdb.meta);
   });
   await lmdb.flush();
-  return timeMs;
 }
 
 /** Empties the store if a restore was interrupted. Returns whether one was. Call this once the store is open. */

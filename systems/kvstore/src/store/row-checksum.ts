@@ -4,6 +4,7 @@
  * other members, as if they were real data.
  */
 import { crc32 } from "node:zlib";
+import type { PageRow } from "@coracle/base/lmdb";
 import { crc32 as vectorCrc32 } from "@node-rs/crc32";
 import { copyShared } from "../buffers.ts";
 import { setUint32, uint32At } from "./bytes.ts";
@@ -15,11 +16,12 @@ export const CHECKSUM_BYTES = 4;
 const SHORT_BYTES = 200;
 /** From here on, the processor's vector instructions make up for a slower call. Node 20's zlib does not use them. */
 const LONG_BYTES = 2048;
+const LONG_IN_PLACE_BYTES = 768;
 /**
  * For the polynomial 0xedb88320, as in zlib's crc32. Entry `256 * n + byte` is for a byte that n others follow, so four
- * bytes take one step ("slicing by four").
+ * or eight bytes take one step ("slicing").
  */
-const TABLE = Int32Array.from({ length: 4 * 256 }, (_, index) => {
+const TABLE = Int32Array.from({ length: 8 * 256 }, (_, index) => {
   let crc = index & 0xff;
   for (let bits = 8 * (1 + (index >> 8)); bits > 0; bits--) crc = crc & 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
   return crc;
@@ -62,4 +64,43 @@ export function verifyChecksum(key: Uint8Array, row: Buffer): Buffer | undefined
   if (end < 0) return undefined;
   const stored = row.subarray(0, end);
   return uint32At(row, end) === checksum(key, stored) ? stored : undefined;
+}
+
+/** For a row in a page of the file, whose key has a prefix of one byte. */
+export function hasRightChecksum({ page, keyStart, keyEnd, bytes, start, end }: PageRow): boolean {
+  const storedEnd = end - CHECKSUM_BYTES;
+  if (storedEnd < start) return false;
+  const found =
+    bytes === page && storedEnd - start < LONG_IN_PLACE_BYTES
+      ? checksumOfRange(page, keyStart + 1, storedEnd)
+      : vectorCrc32(bytes.subarray(start, storedEnd), checksumOfRange(page, keyStart + 1, keyEnd) >>> 0);
+  return (found | 0) === (uint32At(bytes, storedEnd) | 0);
+}
+
+let viewed: Buffer | undefined;
+let lastView: DataView = new DataView(new ArrayBuffer(0));
+
+/** A signed CRC-32. It reads whole words through a view, which pays for many ranges of the same buffer. */
+export function checksumOfRange(bytes: Buffer, start: number, end: number): number {
+  if (bytes !== viewed) lastView = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  viewed = bytes;
+  const view = lastView;
+  const table = TABLE;
+  let crc = -1;
+  let at = start;
+  for (; at + 8 <= end; at += 8) {
+    const low = crc ^ view.getInt32(at, true);
+    const high = view.getInt32(at + 4, true);
+    crc =
+      (table[1792 + (low & 0xff)] as number) ^
+      (table[1536 + ((low >>> 8) & 0xff)] as number) ^
+      (table[1280 + ((low >>> 16) & 0xff)] as number) ^
+      (table[1024 + (low >>> 24)] as number) ^
+      (table[768 + (high & 0xff)] as number) ^
+      (table[512 + ((high >>> 8) & 0xff)] as number) ^
+      (table[256 + ((high >>> 16) & 0xff)] as number) ^
+      (table[high >>> 24] as number);
+  }
+  for (; at < end; at++) crc = (table[(crc ^ view.getUint8(at)) & 0xff] as number) ^ (crc >>> 8);
+  return ~crc;
 }

@@ -38,7 +38,7 @@ const ROWS_TAGS = new Map<number | undefined, keyof RowsOf>([
 /** A frame of rows is sent once it reaches this size. */
 const FRAME_BYTES = 256 * 1024;
 /** The longest frame that is accepted: one row with the largest value. */
-const MAX_FRAME_BYTES = 80 * 1024 * 1024;
+export const MAX_FRAME_BYTES = 80 * 1024 * 1024;
 
 export interface SnapshotHeader {
   readonly epoch: number;
@@ -287,5 +287,5 @@ function openFrame(frame: Buffer): Buffer {
   return payload;
 }
 
-const badSnapshot = (why: string): KvStoreError =>
+export const badSnapshot = (why: string): KvStoreError =>
   new KvStoreError("bad-snapshot", `The snapshot can't be used: ${why}. Take a new one, or use an older backup.`);

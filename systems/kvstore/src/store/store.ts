@@ -15,6 +15,7 @@ import type { LayeredKeyspace } from "./layered-keyspace.ts";
 import type { KeyCounts } from "./layered-rows.ts";
 import { LmdbStore } from "./lmdb-store.ts";
 import type { Query } from "./operations.ts";
+import { removeIncoming } from "./page-copy/receive.ts";
 import type { FileUse } from "./pages.ts";
 import type { BaseState, PreparedEntry } from "./prepared.ts";
 import type { PendingRestore } from "./restore-state.ts";
@@ -105,6 +106,10 @@ export interface Store extends StateMachine {
   readonly staged: PendingRestore | undefined;
   /** Like `snapshot`, but with the data alone. Rejects with `busy` during an import. */
   backup(owner?: string): ReturnType<StateMachine["snapshot"]>;
+  /** A page copy without deleted values, on which the log can be replayed. `restore` takes it. */
+  baseBackup?(owner?: string): ReturnType<StateMachine["snapshot"]>;
+  /** Like `restore`, but moves in the data file of a closed store's folder on the same disk, which it does not check. */
+  adopt?(dir: string): Promise<void>;
   /**
    * Replaces the data file by one without free pages, while reads and writes go on (compaction.ts). Rejects with
    * `disk-full` before it begins if the copy can't fit, with `busy`, or with whatever has ended it. No data is lost then.
@@ -114,6 +119,8 @@ export interface Store extends StateMachine {
   onFileReplaced(listener: () => void): void;
   close(): Promise<void>;
 }
+
+export type OpenStore = Store & Required<Pick<Store, "baseBackup" | "adopt">>;
 
 export interface StoreOptions extends DamageOptions {
   /** Folder of the data; created when missing. */
@@ -142,12 +149,13 @@ const lock = (dir: string): Promise<() => Promise<void>> =>
   });
 
 /** Rejects with KvStoreError `locked`, `damaged` or `disk-full`, and then has changed nothing. */
-export async function openStore(options: StoreOptions): Promise<Store> {
+export async function openStore(options: StoreOptions): Promise<OpenStore> {
   const { dir } = options;
   await mkdir(dir, { recursive: true });
   const unlock = await lock(dir);
   try {
     await removeCopy(dir);
+    await removeIncoming(dir);
     const { lmdb, closed } = await openChecked(dir, options);
     try {
       return new LmdbStore(lmdb, () => closed().finally(unlock), options);

@@ -10,6 +10,7 @@
 import { claimHeadroom } from "@coracle/base/headroom";
 import { allocate, copyInto } from "../buffers.ts";
 import { WRONG_TYPE } from "../errors.ts";
+import { uint48At } from "./bytes.ts";
 
 const EXPIRES = 1;
 const IS_COLLECTION = 2;
@@ -108,6 +109,15 @@ export const fieldTimesIn = (stored: Buffer): FieldTimes | undefined =>
  */
 export const firstExpiryIn = (stored: Buffer): number | undefined =>
   hasFieldTimes(stored) ? Math.min(firstIn(stored), expiryIn(stored) ?? MAX_TIME_MS) : expiryIn(stored);
+
+/** Like `firstExpiryIn`, for a value that begins at `start`. */
+export function firstExpiryAt(bytes: Buffer, start: number): number | undefined {
+  const tag = bytes[start] as number;
+  if (tag & HAS_FIELD_TIMES) return firstExpiryIn(bytes.subarray(start));
+  return tag & EXPIRES ? uint48At(bytes, start + 1) : undefined;
+}
+
+export const isCollectionAt = (bytes: Buffer, start: number): boolean => (bytes[start] as number) >= IS_COLLECTION;
 
 /** Whether the value, or every one of its fields, has expired at `now`, even if it was not removed yet. */
 export function isExpired(stored: Buffer, now: number): boolean {

@@ -13,6 +13,7 @@ export const integrityOf = (guard: DataGuard, opened: () => Sequencer | undefine
   onDamage: (damage) => guard.onDamage(damage),
   problem: () => guard.problem(),
   copiedBytes: () => guard.copiedBytes(),
+  copyTotalBytes: () => guard.copyTotalBytes?.(),
   digests() {
     const sequencer = opened();
     return sequencer?.node.chain.digests(sequencer.id) ?? [];

@@ -32,6 +32,8 @@ export interface MemberReport {
   readonly slots: SlotRanges | undefined;
   /** Whether its shard has never had slots while nobody serves some, as after the loss of all its disks. */
   readonly mayHaveLostData: boolean;
+  /** Whether it knows ARCHIVE PAGES. Absent before 0.4.0. */
+  readonly servesPages?: boolean;
   /** The shards that have slots or may get some. */
   readonly shards: readonly number[];
   /** The members of all shards. Kubernetes tells a member of a new address long before DNS caches expire. */
@@ -53,6 +55,7 @@ function reportOf(backend: Backend): MemberReport {
     applied: store.applied(),
     slots: record && ownSlots(record),
     mayHaveLostData: shards !== undefined && !hasHadSlots && shards.progress().slotsUnavailable > 0,
+    servesPages: store.baseBackup !== undefined,
     shards: shards ? shardsInUse(shards) : [0],
     members: (topology?.groups() ?? []).flatMap(({ shard, members }) =>
       members.map(({ client }) => ({ ...client, shard })),
@@ -136,8 +139,9 @@ export function unpackEntries(from: number, packed: Uint8Array): readonly Entry[
 
 const { subcommands, run } = container<Session, [], Promise<Reply>>("archive", {
   MEMBER: { arity: 2, run: ({ server }) => JSON.stringify(reportOf(server.backend)) },
-  // Unlike SNAPSHOT's, this copy has all that later entries may refer to: an unfinished restore, and slots in a move.
+  // Unlike SNAPSHOT's, these copies have all that later entries may refer to: an unfinished restore, and slots in a move.
   BASE: { arity: 2, run: (session) => sendSnapshot(session, "snapshot") },
+  PAGES: { arity: 2, run: (session) => sendSnapshot(session, "baseBackup") },
   LOG: { arity: 4, run: readLog },
   WATCH: { arity: 2, run: watch },
   FINAL: { arity: 4, run: readFinalLog },

@@ -40,15 +40,16 @@ const describeReplicas = (status: LogStatus, addressOf: (id: string) => string |
   });
 
 /** Answers OK and the log position, then streams the snapshot as bulk strings. An empty one marks the end. */
-export async function sendSnapshot(session: Session, kind: "backup" | "snapshot"): Promise<Reply> {
+export async function sendSnapshot(session: Session, kind: "backup" | "snapshot" | "baseBackup"): Promise<Reply> {
   const { store } = session.server.backend;
   const damaged = checkIntact(session.server.backend);
   if (damaged) return damaged;
-  const copy = await store[kind](`a backup for ${session.address}`).catch((error: unknown) => {
+  const copy = await store[kind]?.(`a backup for ${session.address}`).catch((error: unknown) => {
     if (store.isRestoring) return LOADING;
     if (systemCode(error) === "busy") return new ReplyError(messageOf(error));
     throw error;
   });
+  if (!copy) return new ReplyError("ERR this store makes no page copies");
   if (copy instanceof ReplyError) return copy;
   const { at: position, chunks } = copy;
   // Of several in a transaction, only the last is streamed. The others must release their pages of the data file.

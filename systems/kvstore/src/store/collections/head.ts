@@ -13,7 +13,15 @@ import { copyInto } from "../../buffers.ts";
 import { KvStoreError, WRONG_TYPE } from "../../errors.ts";
 import { setUint48, sizedLength, uint48At, writeSized } from "../bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { collectionAt, collectionOf, expiryIn, type FieldTimes, fieldTimesIn, isCollection } from "../value.ts";
+import {
+  collectionAt,
+  collectionOf,
+  expiryIn,
+  type FieldTimes,
+  fieldTimesIn,
+  isCollection,
+  isCollectionAt,
+} from "../value.ts";
 import { itemAt, itemEnd } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */
@@ -96,6 +104,10 @@ export function collectionIdIn(stored: Buffer): number | undefined {
   const at = collectionAt(stored);
   return stored[at + 1] === UNPACKED ? uint48At(stored, at + 2) : undefined;
 }
+
+/** Like `collectionIdIn`, for a value that begins at `start`. */
+export const collectionIdAt = (bytes: Buffer, start: number): number | undefined =>
+  isCollectionAt(bytes, start) ? collectionIdIn(bytes.subarray(start)) : undefined;
 
 /** The same head for parts under another id. The value must have parts. */
 export const withPartsId = (stored: Buffer, id: number): Buffer =>

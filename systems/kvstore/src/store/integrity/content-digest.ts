@@ -4,12 +4,16 @@
  * rows from the same entries, since WATCH relies on that too. So it does not matter which pages hold a row, or whether
  * it is still in memory. Expired rows count until an entry removes them, so no clock matters either.
  */
-import { createHash, type Hash } from "node:crypto";
 import type { PartDigest } from "@coracle/base/integrity";
-import { copyInto } from "../../buffers.ts";
+import type { PageRow } from "@coracle/base/lmdb";
+import { EMPTY } from "../../buffers.ts";
+import type { LmdbFile, PerTable } from "../lmdb-file.ts";
 import type { Memtables } from "../lmdb-layers.ts";
 import type { ChangedRow } from "../row-format.ts";
 import { rowsAfter } from "../row-sort.ts";
+import { partsOf, TABLE_NAMES, type TableSet } from "../table-names.ts";
+import { checkDataRow, fileKeyOf, keyOfRow } from "./row-checks.ts";
+import { RowHash } from "./row-hash.ts";
 
 /** Increase it whenever the same entries may give another digest. Members of different versions are not compared. */
 export const DIGEST_VERSION = 1;
@@ -18,70 +22,92 @@ export const DIGEST_VERSION = 1;
 const PART_BYTES = 512 * 1024;
 /** What a row costs beside its bytes. */
 const ROW_COST_BYTES = 256;
-const JOINED_BYTES = 8 * 1024;
 
 /** `lastKey` is in base64. `rows` counts those of the parts before, for the progress. */
 type Cursor = readonly [table: number, rows: number, lastKey?: string];
 
-export function digestPart(tables: readonly Memtables[], cursor: string | undefined): PartDigest {
+export function digestPart(
+  lmdb: LmdbFile,
+  layers: PerTable<Memtables>,
+  live: TableSet,
+  cursor: string | undefined,
+): PartDigest {
   const [table, rowsBefore, lastKey]: Cursor = cursor === undefined ? [0, 0] : JSON.parse(cursor);
   const after = lastKey === undefined ? undefined : Buffer.from(lastKey, "base64");
-  const hash = new RowHash();
-  let [rows, sizeBytes] = [rowsBefore, 0];
-  const partBefore = (next: Cursor | undefined): PartDigest => ({
-    digest: hash.digest(),
-    next: next && JSON.stringify(next),
-    progress: Math.min(1, rows / tables.reduce((sum, { lmdb }) => sum + lmdb.size, 1)),
-  });
-  for (const { key, stored } of tables[table] ? contentAfter(tables[table], after) : []) {
-    if (!stored) continue;
-    hash.add(key, stored);
-    rows++;
-    sizeBytes += ROW_COST_BYTES + key.length + stored.length;
-    if (sizeBytes >= PART_BYTES) return partBefore([table, rows, key.toString("base64")]);
+  const index = table === 0 ? live : partsOf(live);
+  const { overlays } = layers[index];
+  const part = new Part(changesAfter(overlays, after));
+  const start = after ? fileKeyOf(Buffer.concat([after, Buffer.of(0)])) : EMPTY;
+  lmdb.assertOpen();
+  try {
+    // The file may be one commit ahead of this thread. That commit's changes are still in memory, and hide its rows.
+    if (!overlays.some(({ hidesLower }) => hidesLower))
+      lmdb.newestVersion().scan(TABLE_NAMES.data[index], start, checkDataRow, (row) => part.addUpTo(row));
+  } catch (error) {
+    throw lmdb.reported(error);
   }
-  return partBefore(table + 1 < tables.length ? [table + 1, rows] : undefined);
+  part.addOtherChanges();
+  const rows = rowsBefore + part.rows;
+  const nextTable: Cursor | undefined = table === 0 ? [1, rows] : undefined;
+  const next: Cursor | undefined = part.lastKey === undefined ? nextTable : [table, rows, part.lastKey];
+  return {
+    digest: part.hash.copy().digest("base64"),
+    next: next && JSON.stringify(next),
+    progress: Math.min(1, rows / (1 + layers[live].lmdb.size + layers[partsOf(live)].lmdb.size)),
+  };
 }
 
-/** SHA-256 of each row's two lengths, key and value. A call into OpenSSL costs more than a short row, so they are joined. */
-class RowHash {
-  readonly #hash = createHash("sha256");
-  readonly #joined = Buffer.alloc(JOINED_BYTES);
-  #end = 0;
+/** Merges the file's rows with the changes in memory, until it is full. */
+class Part {
+  readonly hash = new RowHash();
+  rows = 0;
+  /** Set once it is full. */
+  lastKey: string | undefined;
+  readonly #changes: Iterator<ChangedRow>;
+  #change: ChangedRow | undefined;
+  #sizeBytes = 0;
 
-  add(key: Buffer, stored: Buffer): void {
-    const rowBytes = 8 + key.length + stored.length;
-    if (this.#end + rowBytes > JOINED_BYTES) this.#flush();
-    this.#end = this.#joined.writeUInt32BE(stored.length, this.#joined.writeUInt32BE(key.length, this.#end));
-    if (rowBytes > JOINED_BYTES) {
-      this.#flush().update(key).update(stored);
-      return;
+  constructor(changes: Iterable<ChangedRow>) {
+    this.#changes = changes[Symbol.iterator]();
+    this.#change = this.#changes.next().value;
+  }
+
+  /** Returns whether there is room for more. */
+  addUpTo(row: PageRow): boolean {
+    while (this.#change) {
+      const order = this.#change.key.compare(row.page, row.keyStart + 1, row.keyEnd);
+      if (order > 0) break;
+      this.#addChange(this.#change);
+      if (this.lastKey !== undefined) return false;
+      if (order === 0) return true;
     }
-    copyInto(this.#joined, key, this.#end);
-    copyInto(this.#joined, stored, this.#end + key.length);
-    this.#end += key.length + stored.length;
+    if (this.#isFullWith(this.hash.addInPlace(row))) this.lastKey = keyOfRow(row).toString("base64");
+    return this.lastKey === undefined;
   }
 
-  digest(): string {
-    return this.#flush().digest("base64");
+  addOtherChanges(): void {
+    while (this.#change && this.lastKey === undefined) this.#addChange(this.#change);
   }
 
-  #flush(): Hash {
-    this.#hash.update(this.#joined.subarray(0, this.#end));
-    this.#end = 0;
-    return this.#hash;
+  #addChange({ key, stored }: ChangedRow): void {
+    if (stored) this.hash.add(key, stored);
+    if (stored && this.#isFullWith(key.length + stored.length)) this.lastKey = key.toString("base64");
+    else this.#change = this.#changes.next().value;
+  }
+
+  #isFullWith(rowBytes: number): boolean {
+    this.rows++;
+    this.#sizeBytes += ROW_COST_BYTES + rowBytes;
+    return this.#sizeBytes >= PART_BYTES;
   }
 }
 
 /** With tombstones. A layer's own scan would first sort all of its changes, and then track each new key. */
-function contentAfter({ lmdb, overlays }: Memtables, after: Buffer | undefined): Iterable<ChangedRow> {
-  return overlays.reduce<Iterable<ChangedRow>>(
-    (lower, { rows, hidesLower }) => {
-      const changes = rowsAfter(rows.list(), after);
-      return hidesLower ? changes : merged(changes, lower);
-    },
-    lmdb.rows({ ...(after && { start: after, afterStart: true }), reusesBuffers: true }),
-  );
+function changesAfter(overlays: Memtables["overlays"], after: Buffer | undefined): Iterable<ChangedRow> {
+  return overlays.reduce<Iterable<ChangedRow>>((lower, { rows, hidesLower }) => {
+    const changes = rowsAfter(rows.list(), after);
+    return hidesLower ? changes : merged(changes, lower);
+  }, []);
 }
 
 function* merged(changes: Generator<ChangedRow>, lower: Iterable<ChangedRow>): Generator<ChangedRow> {

@@ -5,7 +5,8 @@ import { createPace, type Damage } from "@coracle/base/integrity";
 import { checkBeforeOpen } from "@coracle/base/lmdb";
 import { type LmdbFile, openLmdb } from "../lmdb-file.ts";
 import { checkMetadata, readPosition } from "../meta-table.ts";
-import { checkExpiries, FILE_CHECKS } from "./scrub.ts";
+import { RowChecks } from "./row-checks.ts";
+import { checkExpiries } from "./scrub.ts";
 
 export interface DamageOptions {
   /** Called at once when a read, a write or the scrubber meets damage, before the error is thrown. */
@@ -26,7 +27,8 @@ export async function openChecked(
   dir: string,
   { ignoreDamage, isScratch = false }: DamageOptions,
 ): Promise<CheckedFile> {
-  const guard = ignoreDamage || isScratch ? undefined : await checkBeforeOpen(dir, FILE_CHECKS);
+  const checks = new RowChecks();
+  const guard = ignoreDamage || isScratch ? undefined : await checkBeforeOpen(dir, checks);
   const lmdb = openLmdb(dir, { noSync: isScratch });
   // A background task that meets damage may end the process before the damage is on record.
   lmdb.onDamage(() => guard?.suspect());
@@ -34,7 +36,7 @@ export async function openChecked(
     if (guard) checkMetadata(lmdb.meta, dir);
     // A format that this version does not know must not be taken for a damaged index.
     readPosition(lmdb.meta, dir);
-    if (guard?.isFullyChecked) await checkExpiries(lmdb, createPace(1));
+    if (guard?.isFullyChecked) await checkExpiries(lmdb, checks, createPace(1));
     // LMDB syncs the content of a new file, but not its name.
     if (!isScratch) await Promise.all([dir, dirname(dir)].map(syncPath));
     return { lmdb, closed: async () => guard?.closed() };

@@ -4,26 +4,17 @@
  */
 
 import { type Pace, partOf } from "@coracle/base/integrity";
-import { type CheckOptions, type CheckRow, scrubLmdbFile } from "@coracle/base/lmdb";
+import { dataFileBytes, scrubLmdbFile } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../../errors.ts";
 import { corrupt } from "../damage.ts";
 import type { ExpiringKey } from "../layer.ts";
-import { type LmdbFile, partsOf, TABLE_NAMES, type TableSet } from "../lmdb-file.ts";
-import { KEY_PREFIX } from "../lmdb-rows.ts";
+import { type LmdbFile, partsOf, type TableSet } from "../lmdb-file.ts";
 import { checkMetadata, readPosition, readRestoreState } from "../meta-table.ts";
-import { verifyChecksum } from "../row-checksum.ts";
+import { RowChecks } from "./row-checks.ts";
 
-/** Each costs a lookup of a random row. */
+/** Each may cost a lookup of a random row. */
 const EXPIRIES_PER_SLICE = 256;
-
-const checkRow: CheckRow = (table, key, row) => {
-  if (table === "" || key[0] !== KEY_PREFIX) return "a row has a malformed key";
-  const hasChecksum = TABLE_NAMES.data.some((name) => name === table);
-  return hasChecksum && !verifyChecksum(key.subarray(1), row) ? "a row has a wrong checksum" : undefined;
-};
-
-export const FILE_CHECKS: CheckOptions = { checkRow, tables: Object.values(TABLE_NAMES).flat() };
 
 const REPLACED = new KvStoreError("closed", "A compaction has replaced the data file.");
 
@@ -37,24 +28,29 @@ export async function scrubFile(lmdb: LmdbFile, dir: string, pace: Pace): Promis
   };
   try {
     lmdb.assertOpen();
+    const checks = new RowChecks(dataFileBytes(dir));
     // The pages come first, since the other checks read through LMDB's map, where a bad page may raise a signal.
-    await scrubLmdbFile(dir, meta, partOf(whileOpen, 0, 0.9), FILE_CHECKS);
+    await scrubLmdbFile(dir, meta, partOf(whileOpen, 0, 0.9), checks);
     checkMetadata(lmdb.meta, dir);
-    await checkExpiries(lmdb, whileOpen);
+    await checkExpiries(lmdb, checks, whileOpen);
   } catch (error) {
     if (error === REPLACED) return scrubFile(lmdb, dir, pace);
     throw lmdb.reported(error);
   }
 }
 
-/** Only of the live tables: the others lose their rows and their index entries independently, after a restore. */
-export async function checkExpiries(lmdb: LmdbFile, pace: Pace): Promise<void> {
+/**
+ * Looks up the rows of the index entries that a pass of `checks` has left in doubt. Only in the live tables: the others
+ * lose their rows and their index entries independently, after a restore.
+ */
+export async function checkExpiries(lmdb: LmdbFile, checks: RowChecks, pace: Pace): Promise<void> {
+  if (checks.doIndexesAgree) return;
   for (const tableOf of [(live: TableSet) => live, partsOf]) {
     let after: ExpiringKey | undefined;
     do {
       const frozen = lmdb.freeze();
       try {
-        after = endOfSlice(frozen.expiring(tableOf(readRestoreState(frozen.meta).live), after));
+        after = endOfSlice(frozen.expiring(tableOf(readRestoreState(frozen.meta).live), after, checks.isSuspect));
       } finally {
         frozen.release();
       }
