@@ -2,6 +2,7 @@
 import { isPodReady } from "@coracle/kube";
 import { poll } from "@coracle/testing";
 import { expect } from "vitest";
+import { RetryingClient } from "./retrying-client.ts";
 import { type Site, TIMEOUT_MS } from "./site.ts";
 
 export const RESTORE = /(?<=To restore the newest backup: ).*/;
@@ -42,8 +43,9 @@ export async function follow(site: Site, first: string, store = site.archived.st
 }
 
 /** Resolves with the command that has worked, in short. */
-export async function restore(site: Site, first: string, store?: string): Promise<string> {
-  const { command, output } = await follow(site, `${first} --yes`, store);
+export async function restore(site: Site, first: string, store?: string, client?: RetryingClient): Promise<string> {
+  const run = () => follow(site, `${first} --yes`, store);
+  const { command, output } = await (client ? client.during(run) : run());
   await site.world.subject.afterRestore?.(site, output);
   return `restore${command.replace(/.*coracle restore \S+| --(namespace|backup-key) \S+| --yes/g, "")}`;
 }
@@ -57,9 +59,23 @@ function advisedBy(output: string, command: string, store: string): string | und
 /** After a disaster: the right data is served, by itself or after the restore that `status` names. */
 export async function recover(site: Site): Promise<string> {
   const named = await diagnose(site, RESTORE);
-  const command = named && (await whileWatched(site, restore(site, named)));
+  if (!named) return site.untilServing().then(() => "the right data is served");
+  const client = new RetryingClient(site);
+  const startedMs = Date.now();
+  const command = await whileWatched(site, restore(site, named, undefined, client));
   await site.untilServing();
-  return command ? `nothing is served until: ${command}` : "the right data is served";
+  await client.untilAllAreServed();
+  await expectLineage(site, startedMs);
+  return `nothing is served until: ${command}`;
+}
+
+/** The archive must say from which of its stores the running one was restored. */
+async function expectLineage(site: Site, sinceMs: number): Promise<void> {
+  const { stores, text } = await site.backups();
+  const parents = stores.find(({ isRunning }) => isRunning)?.parents ?? [];
+  const restored = parents.findLast(({ reason, atMs }) => reason === "restore" && atMs >= sinceMs);
+  const known = stores.map(({ store }) => store);
+  expect(known, `the running store's parent, in:\n${text}`).toContain(restored?.store);
 }
 
 /** Clients go on asking during a restore, and must never get an empty or an old store. */

@@ -85,9 +85,9 @@ export class Site {
     return (await this.pods()).filter(({ metadata }) => metadata?.ownerReferences?.some(isMembers));
   }
 
-  /** The marks of each member that answers. */
-  async answers(): Promise<(readonly string[])[]> {
-    const { subject, marks } = this.world;
+  /** Which of `marks` each member has, of those that answer. */
+  async answers(marks: readonly string[] = this.world.marks): Promise<(readonly string[])[]> {
+    const { subject } = this.world;
     const reads = (await this.members()).map((pod) =>
       subject.read(this, pod, marks).then(
         (found) => [marks.filter((mark) => found.includes(mark))],

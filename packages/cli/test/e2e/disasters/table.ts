@@ -70,7 +70,7 @@ const rows: readonly Row[] = [
     },
   },
   {
-    // Nothing is written or backed up in between, and this time the PVCs go too.
+    // Nobody takes a backup in between, and this time the PVCs go too.
     title: "a second disaster after the first",
     async run({ production }) {
       await deleteDisks(production);
