@@ -24,7 +24,13 @@ export interface PartialCopyOptions {
 export interface PartialCopy extends BlockId {
   /** If blocks are left out: the hash of the last in hex, and the height of the first if headers follow. */
   readonly gap?: { readonly hash: string; readonly first?: number | undefined } | undefined;
+  /** An estimate of the disk that the restored chain takes. */
+  readonly diskBytes?: number;
 }
+
+/** On the disk, blocks get indexes, and the state its trie. Measured: 2.3 for payments, and 5.5 for plain accounts. */
+const BLOCK_GROWTH = 2.5;
+const STATE_GROWTH = 6;
 
 /** Like `verifyCopy`, for a copy that was made with `after`. */
 export async function verifyPartialCopy(
@@ -32,6 +38,8 @@ export async function verifyPartialCopy(
   { after = 0, genesis, onBlock }: PartialCopyOptions,
 ): Promise<PartialCopy> {
   let gap: { readonly hash: Hash; first?: number } | undefined;
+  let growth = BLOCK_GROWTH;
+  let diskBytes = 0;
   const id = ({ number, hash }: BlockId): void => {
     if (gap && gap.first === undefined) {
       if (number >= after && !areEqual(hash, gap.hash))
@@ -42,7 +50,10 @@ export async function verifyPartialCopy(
   };
   const reader: CopyReader = new CopyReader(
     {
-      state: snapshotVerifier,
+      state(root, block) {
+        growth = STATE_GROWTH;
+        return snapshotVerifier(root, block);
+      },
       id,
       async block({ block: { header } }) {
         if (after === 0 || Number(header.number) !== after + 1) return;
@@ -52,8 +63,11 @@ export async function verifyPartialCopy(
     },
     genesis && genesisIdOf(genesis),
   );
-  for await (const item of rlpItems(chunks)) if (!(await reader.take(item))) break;
-  return { ...reader.finish().newest, gap: gap && { hash: toHex(gap.hash), first: gap.first } };
+  for await (const item of rlpItems(chunks)) {
+    if (!(await reader.take(item))) break;
+    diskBytes += Math.ceil(growth * item.length);
+  }
+  return { ...reader.finish().newest, diskBytes, gap: gap && { hash: toHex(gap.hash), first: gap.first } };
 }
 
 /** Checks what `ChainCopy.blockAt` has returned against its header. Returns its hash and its parent's, in hex. */

@@ -1,10 +1,10 @@
 /** All files of a member. It checks them at the start, and leaves damaged ones untouched until `startAnew`. */
 import { existsSync } from "node:fs";
-import { mkdir, readdir, stat } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { isNoSpace } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
-import { freeBytesOn } from "@coracle/base/disk";
+import { freeBytesOn, sizeOfFolder } from "@coracle/base/disk";
 import { type Damage, damageIn, type Pace, partOf, Quarantine, unpaced } from "@coracle/base/integrity";
 import { FolderLock, LOCK_FILE } from "@coracle/wal";
 import { EMPTY_MEMBERSHIP } from "../core/membership.ts";
@@ -255,10 +255,4 @@ export class Folder {
     this.#mark = undefined;
     await this.#lock.release();
   }
-}
-
-async function sizeOfFolder(folder: string): Promise<number> {
-  let sizeBytes = 0;
-  for (const name of await readdir(folder, { recursive: true })) sizeBytes += (await stat(join(folder, name))).size;
-  return sizeBytes;
 }

@@ -59,13 +59,16 @@ export async function readBackup(folder: string, only?: string): Promise<Backup>
   return { network, tip, volumes, skipped, passphrases };
 }
 
-/** Validates all blocks, in a temporary folder within `scratch`. */
-export const checkBlocks = (folder: string, scratch: string, log: (line: string) => void): Promise<ChainTip> =>
+/** Validates all blocks, in a temporary folder within `scratch`. `diskBytes` is what they take on a node that keeps all. */
+export const checkBlocks = (
+  folder: string,
+  scratch: string,
+  log: (line: string) => void,
+): Promise<{ readonly tip: ChainTip; readonly diskBytes: number }> =>
   withChain(folder, async (copy) => {
     const { checkChain } = await import("../copies/load-chain.ts");
     log(`validating ${copy.tip.height} blocks`);
-    await checkChain(copy, scratch, log);
-    return copy.tip;
+    return { tip: copy.tip, diskBytes: await checkChain(copy, scratch, log) };
   });
 
 /** The hashes of the chain's blocks at these heights. The genesis is not in the file. */

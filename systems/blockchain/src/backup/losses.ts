@@ -6,12 +6,23 @@ import {
   type DestructiveAction,
   type Loss,
   type RestoreOptions,
+  requireRoom,
 } from "@coracle/backup";
 import { nameOf } from "@coracle/kube";
 import { chainsOf, isBehind, type MemberChain, rpcIn } from "./chains.ts";
 import { checkBlocks, readBackup } from "./folder.ts";
-import { findMembers, isRunning, isWalletClaim, type Member, refuseMixedChains, usedClaims } from "./members.ts";
+import {
+  CONTAINER,
+  findMembers,
+  isRunning,
+  isWalletClaim,
+  type Member,
+  refuseMixedChains,
+  usedClaims,
+} from "./members.ts";
 import { hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
+
+const DATA_MOUNT = "/app/data";
 
 export async function findLosses(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]> {
   if (action.kind === "restore") return lossesOfRestore(context, action);
@@ -21,16 +32,21 @@ export async function findLosses(context: BackupContext, action: DestructiveActi
 async function lossesOfRestore(context: BackupContext, options: RestoreOptions): Promise<readonly Loss[]> {
   if (options.shard !== undefined) throw new BackupError("bad-setting", "blockchain has no shards.");
   const { network, tip } = await readBackup(options.folder, options.only);
-  if (tip) await checkBlocks(options.folder, tmpdir(), context.log);
+  const checked = tip && (await checkBlocks(options.folder, tmpdir(), context.log));
   const members = await findMembers(context);
   if (!tip) refuseMixedChains(members);
-  const [best] = await chainsOf(context, members);
+  const chains = await chainsOf(context, members);
+  const [best] = chains;
   if (best && best.network !== network)
     throw new BackupError(
       "refused",
       `The backup is of the network ${network}, and the nodes are on ${best.network}. Nothing was changed. Restore it into an installation with BLOCKCHAIN_NETWORK=${network}.`,
     );
-  if (!tip) return [];
+  if (!tip || !checked) return [];
+  // A pruned node prunes while it restores, so it needs less.
+  const unpruned = members.filter(({ name }) => chains.find((chain) => chain.name === name)?.hasAllBlocks !== false);
+  const volumes = unpruned.map(({ name }) => ({ pod: { name, container: CONTAINER }, dir: DATA_MOUNT }));
+  await requireRoom(context, volumes, checked.diskBytes);
   if (!best) return [{ kind: "data", text: `No node answers. Any blocks after the backup's ${tip.height} are lost.` }];
   if (best.height === 0 || best.hash === tip.hash) return [];
   const hash = await rpcIn(context, best.name, "getblockhash", String(tip.height)).catch(() => undefined);

@@ -77,7 +77,7 @@ async function saveChain(context: BackupContext, draft: string, failures: string
     try {
       const pod = { name, container: CONTAINER };
       requireSuccess(name, await copyOutput(context, pod, COPY_COMMAND, join(draft, FILES.chain)));
-      return await checkBlocks(draft, draft, context.log);
+      return (await checkBlocks(draft, draft, context.log)).tip;
     } catch (error) {
       if (isLocalFailure(error)) throw error;
       failures.push(`The chain of ${name} could not be copied: ${messageOf(error)}`);

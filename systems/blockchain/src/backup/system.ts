@@ -45,7 +45,7 @@ export async function checkBackup(
   const backup = await readBackup(folder);
   const after = part?.after ?? 0;
   const newest = part && after > 0 ? await checkNewestBlocks(part) : undefined;
-  const { height, hash } = newest ?? (await checkBlocks(folder, tmpdir(), log));
+  const { height, hash } = newest ?? (await checkBlocks(folder, tmpdir(), log)).tip;
   const anchorHeight = Math.max(after, height - REORG_DEPTH);
   const former = previous?.anchor;
   const hashes = newest?.hashes ?? (await hashesAt(folder, [anchorHeight, former?.height ?? 0]));

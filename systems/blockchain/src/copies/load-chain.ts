@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { sizeOfFolder } from "@coracle/base/disk";
 import { renameDurably } from "@coracle/base/files";
 import { Quarantine } from "@coracle/base/integrity";
 import { loadConfig, podIdentity, privateFolder, silentLogger } from "@coracle/pod";
@@ -25,11 +26,16 @@ type Log = (line: string) => void;
 
 const LOG_EVERY_MS = 5000;
 
-/** Makes the checks of a restore, in a temporary folder within `scratch`. */
-export async function checkChain(copy: ChainStream, scratch: string, log: Log): Promise<void> {
+/** Makes the checks of a restore, in a temporary folder within `scratch`. Resolves with the bytes that it took. */
+export async function checkChain(copy: ChainStream, scratch: string, log: Log): Promise<number> {
   const settings = loadConfig(SETTINGS, { argv: ["--network", copy.tip.network], env: {} });
   const dir = await mkdtemp(join(scratch, "blockchain-check-"));
-  await build(optionsOf(settings), dir, copy, log).finally(() => rm(dir, { recursive: true, force: true }));
+  try {
+    await build(optionsOf(settings), dir, copy, log);
+    return await sizeOfFolder(dir);
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
 }
 
 /**

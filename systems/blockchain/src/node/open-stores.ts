@@ -1,8 +1,8 @@
 /** Opens what a node keeps on its disk: chain, mempool, wallets and block filters. */
 
-import { readdir, stat } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { sizeOfFolder } from "@coracle/base/disk";
 import { createPace } from "@coracle/base/integrity";
 import { privateFolder } from "@coracle/pod";
 import { openChain } from "../chain/open-chain.ts";
@@ -77,12 +77,6 @@ export async function openState(
   const mempool = await openMempool({ chain, ...(savesMempool && { dir }), policy, scripts, logger, clock });
   cleanup.add("the mempool", () => mempool.close());
   return { chain, mempool };
-}
-
-async function sizeOfFolder(dir: string): Promise<number> {
-  // A compaction may delete a file meanwhile.
-  const files = await Promise.all((await readdir(dir)).map((name) => stat(join(dir, name)).catch(() => undefined)));
-  return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
 }
 
 /**

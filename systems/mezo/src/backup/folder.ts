@@ -50,14 +50,19 @@ export async function checkChain(
   maps: readonly ConfigMap[],
   onBlock?: Parameters<typeof verifyCopy>[2],
   part?: PartialChain,
-): Promise<NewestBlock & { readonly gap?: ChainGap | undefined }> {
+): Promise<NewestBlock & { readonly diskBytes: number; readonly gap?: ChainGap | undefined }> {
   const path = join(folder, FILES.chain);
   const genesis = evmGenesis(genesisAmong(maps));
   if (part?.after && part.genesis !== toHex(genesisHashOf(genesis)))
     throw new MezoError("invalid", `Its chain begins with ${part.genesis}, which is not the block of ${GENESIS.map}.`);
   const checking = verifyPartialCopy(part?.open() ?? createReadStream(path), { after: part?.after, genesis, onBlock });
-  const { number, hash, gap } = await checking.catch((cause: unknown) => {
+  const {
+    number,
+    hash,
+    gap,
+    diskBytes = 0,
+  } = await checking.catch((cause: unknown) => {
     throw new MezoError("invalid", `${path} can't be restored: ${messageOf(cause)}`, { cause });
   });
-  return { height: Number(number), hash: toHex(hash), ...(gap && { gap }) };
+  return { height: Number(number), hash: toHex(hash), diskBytes, ...(gap && { gap }) };
 }

@@ -1,10 +1,16 @@
 /** What a restore or a deletion would destroy. */
-import type { BackupContext, DestructiveAction, Loss, RestoreOptions } from "@coracle/backup";
+import {
+  type BackupContext,
+  type DestructiveAction,
+  type Loss,
+  type RestoreOptions,
+  requireRoom,
+} from "@coracle/backup";
 import { nameOf, resources } from "@coracle/kube";
 import { MezoError } from "../errors.ts";
 import { hasBridge } from "../genesis/consensus-start.ts";
 import { ownName } from "../names.ts";
-import { GENESIS, readConfigMap, selectedSets, validatorSets } from "./context.ts";
+import { CONTAINER, GENESIS, HOME, readConfigMap, selectedSets, validatorSets } from "./context.ts";
 import { checkChain, genesisAmong, readSavedObjects } from "./folder.ts";
 import { historiesOf, onlyCopyOf } from "./histories.ts";
 import { readKeySecrets } from "./keys.ts";
@@ -30,6 +36,8 @@ async function lossesOfRestore(context: BackupContext, { folder, only, shard }: 
   context.log("checking the backup");
   // A single validator keeps the genesis that is here.
   const saved = await checkChain(folder, only === undefined ? configMaps : [await genesisMap(context)]);
+  const homes = pods.map((name) => ({ pod: { name, container: CONTAINER }, dir: `${HOME}/data` }));
+  await requireRoom(context, homes, saved.diskBytes);
   if (only !== undefined) return lossesOfPods(context, pods);
   const height = await heightOf(context);
   const sentences = [

@@ -1,11 +1,5 @@
-/**
- * Keeps a node or signer with damaged data out of service, and repairs it. It stops at once. At its next start it waits
- * for a source that has its blocks, sets its files aside, and syncs as a new node does.
- */
-import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
 import { pause } from "@coracle/base/async";
-import { freeBytesOn } from "@coracle/base/disk";
+import { freeBytesOn, sizeOfFolder } from "@coracle/base/disk";
 import {
   type Damage,
   DamageError,
@@ -150,14 +144,8 @@ export class NodeGuard implements IntegritySource {
     const folder = await this.quarantine.setAside(STORE_FOLDERS);
     if (folder === undefined) return;
     logger.warn("syncing anew", { damagedFiles: folder });
-    if ((await freeBytesOn(dir)) > (await sizeOf(folder))) return;
+    if ((await freeBytesOn(dir)) > (await sizeOfFolder(folder))) return;
     if (await hasSource(oldest ?? 1)) await this.quarantine.discard();
     else logger.warn("the disk may fill up: the damaged files stay, because no source has their oldest blocks");
   }
-}
-
-async function sizeOf(folder: string): Promise<number> {
-  let bytes = 0;
-  for (const name of await readdir(folder, { recursive: true })) bytes += (await stat(join(folder, name))).size;
-  return bytes;
 }

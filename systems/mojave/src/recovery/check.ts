@@ -20,6 +20,8 @@ export interface CheckedBackup {
   readonly hash: string;
   /** Only the private keys, the location, `BITCOIN_RECORDS`, and the newest batches and payouts. */
   readonly records: Records;
+  /** An estimate of the disk that it takes once it is restored. */
+  readonly diskBytes: number;
   readonly gap?: ChainGap;
 }
 
@@ -35,6 +37,7 @@ export async function checkBackup(file: string, onBlock?: OnBlock, part?: Partia
   try {
     const snapshot = await readSnapshot((await readHead(input)).rest);
     const kept = new Map<string, Bytes>();
+    let recordBytes = 0;
     // Reading the records verifies their checksums.
     for await (const entries of snapshot.records()) {
       requireVersion(entries);
@@ -42,9 +45,12 @@ export async function checkBackup(file: string, onBlock?: OnBlock, part?: Partia
         if (KEPT_NAMES.includes(name) || KEPT_PREFIXES.some((prefix) => name.startsWith(prefix)))
           kept.set(name, Uint8Array.from(value));
       dropOldest(kept);
+      for (const [name, value] of entries) recordBytes += name.length + value.length;
     }
-    const { number, hash, gap } = await verifyPartialCopy(snapshot.chain(), { after: part?.after, onBlock });
-    return { height: Number(number), hash: toHex(hash), records: excerptOf(kept), ...(gap && { gap }) };
+    const { number, hash, gap, ...chain } = await verifyPartialCopy(snapshot.chain(), { after: part?.after, onBlock });
+    // LMDB's pages may be only half full.
+    const diskBytes = (chain.diskBytes ?? 0) + 2 * recordBytes;
+    return { height: Number(number), hash: toHex(hash), records: excerptOf(kept), diskBytes, ...(gap && { gap }) };
   } finally {
     input.destroy();
   }

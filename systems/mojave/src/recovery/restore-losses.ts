@@ -3,7 +3,7 @@
  * Bitcoin. The restore itself compares again, and executes the blocks (`rebuild/catch-up.ts`).
  */
 import { Readable } from "node:stream";
-import { type BackupContext, type Loss, type RestoreOptions, runWithProgress } from "@coracle/backup";
+import { type BackupContext, type Loss, type RestoreOptions, requireRoom, runWithProgress } from "@coracle/backup";
 import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
 import { nameOf } from "@coracle/kube";
 import { type Comparison, FORCE_ADVICE } from "../backup/compare.ts";
@@ -19,6 +19,7 @@ import { type CheckedBackup, openBackup } from "./check.ts";
 import { committedBatchOf, type LiveStatus, liveStatus, runningPods, secretValues } from "./cluster.ts";
 import { refuseBesideOriginal } from "./original.ts";
 import { firstPodOf, requireWholeRollup } from "./restore.ts";
+import { datadirIn } from "./volumes.ts";
 
 export interface RestoreFacts extends Scope {
   readonly backup: {
@@ -36,7 +37,8 @@ export interface RestoreFacts extends Scope {
 export async function findRestoreLosses(context: BackupContext, options: RestoreOptions): Promise<readonly Loss[]> {
   requireWholeRollup(options);
   const checked = await openBackup(options.folder, context.log);
-  const { height, records } = checked;
+  const { height, records, diskBytes } = checked;
+  await requireRoom(context, [datadirIn(firstPodOf(context))], diskBytes);
   const backup = {
     height,
     accounts: accountsIn(records).map((account) => toChecksumAddress(account)),
