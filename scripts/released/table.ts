@@ -13,7 +13,7 @@ import { chainArchive, shardedKvstore } from "./samples/installation.ts";
 import { archivedKvstore, crashedKvstore, restoredKvstore } from "./samples/kvstore.ts";
 import { mezo } from "./samples/mezo.ts";
 import { mojave } from "./samples/mojave.ts";
-import { archivedWhitewater, whitewater } from "./samples/whitewater.ts";
+import { archivedWhitewater, installedWhitewater, whitewater } from "./samples/whitewater.ts";
 import { Site } from "./site.ts";
 
 const only = (release: string) => ({ since: release, until: release });
@@ -29,6 +29,7 @@ const SAMPLES: Readonly<Record<string, Sample>> = {
   "kvstore-archive": { since: "0.2.0", ...archiveOf(archivedKvstore) },
   "kvstore-shards": { since: "0.3.0", ...shardedKvstore },
   whitewater: { since: "preview-1", ...whitewater },
+  "whitewater-installed": { since: "0.4.0", ...installedWhitewater },
   "whitewater-archive": { since: "0.2.0", ...archiveOf(archivedWhitewater) },
   blockchain: { since: "preview-1", ...blockchain },
   "blockchain-pruned": { since: "0.1.0", ...prunedBlockchain },

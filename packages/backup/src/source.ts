@@ -233,6 +233,11 @@ export interface InstallSystem {
   survey(shard: number | undefined, signal: AbortSignal): Promise<InstallSurvey | Unsuited>;
   /** How much disk a member needs for a base backup that takes `storedBytes` in the archive. */
   neededBytes(base: ShardHistory["base"], storedBytes: number): number;
+  /**
+   * For limits that only the content shows, such as memory. It reads a shard's whole history before any member gets it,
+   * also in a dry run, and rejects if that can't fit.
+   */
+  rehearse?(context: Omit<RecoveryContext, "scratch">, history: ShardHistory): Promise<Unsuited | undefined>;
 }
 
 export interface BackupSystem {

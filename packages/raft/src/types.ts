@@ -162,6 +162,11 @@ export interface OpenRaft extends Raft {
 export interface RaftMember extends OpenRaft {
   readonly integrity: RaftIntegrity;
   readonly log: CommittedLog;
+  /**
+   * Writes a snapshot now, and drops the log up to it, except what a member that catches up still needs. Rejects with
+   * `failed`. Since 0.4.0.
+   */
+  compactLog?(): Promise<void>;
 }
 
 /** The entries that this member has applied, for a reader outside the group, such as a backup. */

@@ -1,31 +1,34 @@
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
+import { pathToFileURL } from "node:url";
 import { freePorts, until } from "@coracle/testing";
 import { Etcd3 } from "etcd3";
 import { readFiles } from "../pack.ts";
 import { type Content, range, type Sample } from "../sample.ts";
-import type { Site } from "../site.ts";
+import type { Env, Site } from "../site.ts";
 import type { ArchivedSystem } from "./archive.ts";
 
 const ROOT = { username: "root", password: "test password" };
 const LEASE = { ID: "4242", TTL: 3_000_000_000 };
+const SECRET = { MEMBERS_SECRET_FILE: "test-members-secret" };
 const EVERY_KEY = { key: Buffer.of(0), range_end: Buffer.of(0) };
 /** A member writes a snapshot after this much log. */
 const SNAPSHOT_MIB = 32;
 
 const hasUsers = (site: Site) => site.isSince("preview-2");
 
-async function startWhitewater(site: Site, dir: string, auth?: typeof ROOT) {
+async function startWhitewater(site: Site, dir: string, auth?: typeof ROOT, env: Env = {}) {
   const [port, etcdPort] = (await freePorts(2)) as [number, number];
   const endpoint = `127.0.0.1:${port}`;
   const PEERS_FILE = `../peers-${port}.json`;
   await writeFile(site.path(PEERS_FILE), JSON.stringify({ peers: [endpoint] }));
   const server = site.start(
     ["whitewater", "server", "--data-dir", dir, "--port", port, "--etcd-port", etcdPort, "--advertise", endpoint],
-    { HOST: "127.0.0.1", POD_NAME: "whitewater-0", INITIAL_CLUSTER_SIZE: 1, PEERS_FILE, BCRYPT_COST: 4 },
+    { HOST: "127.0.0.1", POD_NAME: "whitewater-0", INITIAL_CLUSTER_SIZE: 1, PEERS_FILE, BCRYPT_COST: 4, ...env },
   );
+  const probe = env.START_FROM_BACKUP ? "live" : "ready";
   // gRPC would wait a second or more after each connection that fails.
-  await server.ready(async () => assert((await fetch(`http://${endpoint}/healthz/ready`)).ok));
+  await server.ready(async () => assert((await fetch(`http://${endpoint}/healthz/${probe}`)).ok));
   const client = new Etcd3({ hosts: `127.0.0.1:${etcdPort}`, ...(auth && { auth }) });
   site.defer(() => client.close());
   const run = (...args: string[]) => site.run(["whitewater", "--endpoint", endpoint, ...args]);
@@ -112,6 +115,32 @@ export const whitewater: Pick<Sample, "write" | "read"> = {
       ? { keys, ...(await readUsers(empty.client)) }
       : keys.filter(({ key }) => key !== "leased").map(({ key, value }) => ({ key, value }));
     return { store, backup };
+  },
+};
+
+/** A member that was killed after it had installed an archive: the keys are staged in its snapshot, and not in its log. */
+export const installedWhitewater: Pick<Sample, "write" | "read"> = {
+  async write(site) {
+    await writeFile(site.path(SECRET.MEMBERS_SECRET_FILE), "a test secret of the members");
+    await mkdir(site.path("../archive"));
+    const env = { ...SECRET, BACKUP_URL: pathToFileURL(site.path("../archive")).href };
+    const backups = (verb: string, endpoint: string) =>
+      site.run(["whitewater", "backups", verb], { env: { ...env, WHITEWATER_ENDPOINTS: endpoint } });
+    const lost = await startWhitewater(site, "../lost");
+    await fill(site, lost.client);
+    await backups("now", lost.endpoint);
+    const { client, endpoint, stop } = await startWhitewater(site, "store", undefined, {
+      ...SECRET,
+      START_FROM_BACKUP: "true",
+    });
+    await backups("install", endpoint);
+    await change(client);
+    await stop("SIGKILL");
+  },
+
+  async read(site) {
+    const { client } = await startWhitewater(site, "store", undefined, SECRET);
+    return { keys: await readKeys(client), ...(await readUsers(client)) };
   },
 };
 

@@ -16,14 +16,15 @@ import {
   saveFolder,
 } from "@coracle/backup";
 import type { BackupSystem } from "@coracle/backup/archive";
-import { storeText } from "./archive/source.ts";
 import { createBackupSystem, outcomeText, STORE_FILE } from "./archive/system.ts";
 import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
 import { lossOfStore, lossOfVolumes } from "./operator/losses.ts";
 import { furthestMember, type MemberPod, memberPods, noMember, usableMember } from "./operator/pods.ts";
+import { requireRoom } from "./operator/room.ts";
 import { FIRST_REVISION } from "./store/keyspace.ts";
+import { storeText } from "./store/mass-changes.ts";
 
 /** Longer than any election. */
 const QUORUM_TIMEOUT_MS = 30_000;
@@ -63,7 +64,7 @@ export const hasReadyMember = async (context: BackupContext): Promise<boolean> =
 
 /** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
 export async function restore(context: BackupContext, options: RestoreOptions) {
-  const file = await checkedFile(options);
+  const { file } = await checkedFile(options);
   const pod = await usableMember(context);
   if (!pod) throw noMember();
   context.log(`restoring through ${pod.name}`);
@@ -74,11 +75,13 @@ export async function restore(context: BackupContext, options: RestoreOptions) {
 export async function findLosses(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]> {
   if (action.kind === "delete")
     return action.pods ? lossOfVolumes(context, action.pods) : lossOfStore(context, "deleted");
-  const backup = await summaryOf(await checkedFile(action));
+  const { file, hash } = await checkedFile(action);
+  const backup = await summaryOf(file);
+  await requireRoom(context, backup, hash);
   return lossOfStore(context, `replaced by the backup's ${storeText(backup)}`);
 }
 
-async function checkedFile({ folder, only, shard = 0 }: RestoreOptions): Promise<string> {
+async function checkedFile({ folder, only, shard = 0 }: RestoreOptions) {
   if (only !== undefined)
     throw new WhitewaterError(
       "usage",
@@ -87,8 +90,7 @@ async function checkedFile({ folder, only, shard = 0 }: RestoreOptions): Promise
   if (shard !== 0) throw new WhitewaterError("usage", "whitewater has no shards. Leave out --shard.");
   const isFolder = (await stat(folder).catch(() => undefined))?.isDirectory();
   const file = isFolder ? join(folder, STORE_FILE) : folder;
-  await checkFile(file);
-  return file;
+  return { file, hash: await checkFile(file) };
 }
 
 async function restoreThrough(context: BackupContext, pod: MemberPod, file: string): Promise<RestoreResult> {

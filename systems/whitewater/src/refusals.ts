@@ -83,7 +83,7 @@ export const refusals = {
   "too-many-requests": [grpc.exhausted, "etcdserver: too many requests"],
   "replacement-gone": [
     grpc.notFound,
-    "whitewater: this restore was given up, since another one began or nothing came for a minute; begin anew",
+    "whitewater: this restore was given up, since another one began or nothing came for too long; begin anew",
   ],
   "replacement-incomplete": [grpc.precondition, "whitewater: not all parts of the copy are there; begin anew"],
   "not-empty": [grpc.precondition, "whitewater: there are keys already"],

@@ -136,6 +136,8 @@ export const routeBounds: Readonly<Record<string, Bound>> = {
   "GET /v1/log/final": fixed("paged"),
   "GET /v1/log/base": inSteps("streamed", { request: "/v1/log/base" }),
   // These work on the copy, not on the store's keys. `store/staged-restore.system.test.ts` has large copies.
+  "GET /v1/restore": fixed("members"),
+  "GET /v1/restore/*": fixed("request"),
   "POST /v1/restore": fixed("request"),
   "PUT /v1/restore/*": fixed("admitted"),
   "POST /v1/restore/*": fixed("request"),

@@ -171,7 +171,12 @@ it("a backup can be saved and restored, and a corrupted one is refused", async (
   const lines = [];
   const log = (line) => lines.push(line);
   expect(await restore(target(group), file, true, { log })).toEqual({ keys: 3, revision: 4 });
-  expect(lines).toEqual(["checking the file", "sending it to the members", "replacing all keys"]);
+  expect(lines.filter((line) => !line.includes(" % of "))).toEqual([
+    "step 1 of 4, checking the file",
+    "step 2 of 4, measuring its content",
+    "step 3 of 4, sending it to the members",
+    "step 4 of 4, replacing all keys",
+  ]);
   expect(await get(group, "a")).toBe("value of a");
   await expect(get(group, "later")).rejects.toMatchObject({ code: "not-found" });
   const bytes = await readFile(file);

@@ -19,9 +19,13 @@ it("a member exports every metric that the dashboard and the alerts name", async
   const status = { members: [], progress: [], role: "leader", leader: "a", term: 7 };
   const raft = { status: () => status, subscribe: () => () => {} };
   const kv = { status: () => ({ keys: 3, revision: 9 }), alarms: () => [] };
-  metrics.observe({ raft, kv, disk: { freeBytes: () => 1e9 }, requests: () => 2 } as unknown as MetricSources);
+  const present = { keys: 0, sizeBytes: 1000, heapBytes: 0, bufferBytes: 1000 };
+  const room = () => ({ present, quotaBytes: 999, memory: { heapBytes: 1e9, totalBytes: 2e9 }, diskBytes: 3900 });
+  metrics.observe({ raft, kv, room, disk: { freeBytes: () => 1e9 }, requests: () => 2 } as unknown as MetricSources);
   metrics.raft.proposed?.(3, 12);
   const text = await health.metrics.metrics();
+  expect(text).toContain("whitewater_restore_shortfall_bytes 100\n");
+  expect(text).toContain("whitewater_restore_exceeds_limits 1\n");
   const names = [...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name as string);
   const dashboard = JSON.parse(read("dashboard.json")) as { panels: { targets: { expr: string }[] }[] };
   const expressions = dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));

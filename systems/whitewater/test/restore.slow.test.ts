@@ -124,6 +124,7 @@ it("a restore reports an unknown outcome if the response to its last step is los
   const server = createServer((request, response) => {
     const answer = answers[`${request.method} ${request.url}`] ?? (request.method === "PUT" ? {} : undefined);
     if (answer) response.end(JSON.stringify(answer));
+    else if (request.method === "GET") response.writeHead(405).end('{"error":{"code":"bad-request"}}');
     else request.socket.destroy();
   });
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -134,3 +135,50 @@ it("a restore reports an unknown outcome if the response to its last step is los
   });
   server.close();
 });
+
+it("an interrupted restore sends only the missing parts, also after a restart of all members", async () => {
+  const file = join(dir, "resumed");
+  for (let n = 0; n < 6; n++) await put(`key-${n}`, "x".repeat(900_000));
+  // This format has the revision in its first part, so both commands must raise it alike.
+  await save(target(), file, "whitewater");
+  await put("later", "gone");
+  let requests = 0;
+  const cutOff = {
+    ...target(),
+    get signal() {
+      return ++requests > 6 ? AbortSignal.abort() : undefined;
+    },
+  };
+  await expect(restore(cutOff, file, true, { bump: "auto" })).rejects.toThrow("the same command goes on");
+  await group[Symbol.asyncDispose]();
+  await group.startAll();
+  const { staged } = await requestJson(target(), { path: "/v1/restore" });
+  expect(staged.parts).toBeGreaterThan(0);
+  const lines = [];
+  expect(await restore(target(), file, true, { bump: "auto", log: (line) => lines.push(line) })).toMatchObject({
+    keys: 6,
+  });
+  expect(lines).toContain(`going on after the ${staged.parts} parts that the members have`);
+  // Only the restore that has taken effect answers a repetition of its last step.
+  const again = { method: "POST", path: `/v1/restore/${staged.id}`, body: JSON.stringify({ parts: 0, sum: 0 }) };
+  expect(await requestJson(target(), again)).toMatchObject({ keys: 6 });
+  await put("later", "gone");
+  await restore(target(), file, true, { bump: "auto" });
+  expect(await sizes()).not.toHaveProperty("later");
+}, 120_000);
+
+it("a backup that does not fit is refused before anything is sent, also by a dry run", async () => {
+  const file = join(dir, "too-large");
+  await put("a", "x".repeat(longest));
+  await save(target(), file);
+  const flags = ["--quota-mib", "1"];
+  await using small = processGroup({ dir: join(dir, "no-room"), size: 1, flags });
+  await small.startAll(1);
+  const there = { endpoints: small.endpoints, timeoutMs: 10_000 };
+  for (const isDryRun of [true, false])
+    await expect(restore(there, file, true, { isDryRun })).rejects.toThrow(
+      /w-0 needs a quota of \d+ MiB.* Nothing was changed\.$/,
+    );
+  const { body } = await sendRequest(there, { path: "/metrics" });
+  expect(String(body)).toMatch(/^whitewater_restore_shortfall_bytes 0/m);
+}, 60_000);

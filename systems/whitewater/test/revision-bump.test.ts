@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bumpedTotals } from "../src/cli/revision-bump.ts";
+import { bumpedTotals } from "../src/store/revision-bump.ts";
 
 it("an automatic bump passes the lost revisions, also by a clock that is behind", () => {
   const revision = Date.parse("2027") * 1000;

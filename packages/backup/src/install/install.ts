@@ -3,7 +3,7 @@ import { retrying } from "../destination/retries.ts";
 import { MemberError } from "../errors.ts";
 import { Progress } from "../progress.ts";
 import { checked, type FetchResult, resultOf, withOlderRoutes } from "../recovery/fetch.ts";
-import type { BackupSystem, Unsuited } from "../source.ts";
+import type { BackupSystem, InstallSystem, ShardHistory, Unsuited } from "../source.ts";
 import { formatBytes, formatTime } from "../units.ts";
 import { withLinks } from "./links.ts";
 import { type InstallOptions, type InstallPlan, planFor, readerOf, withRoutes } from "./plan.ts";
@@ -39,7 +39,10 @@ export async function installBackup(system: BackupSystem, options: InstallOption
   const best = first.shards.map(({ route }) => route);
   return withOlderRoutes(first.recovery, best, async (routes, warnings) => {
     const plan = { ...(await withRoutes(first, routes)), warnings: [...first.warnings, ...warnings] };
-    if (options.isDryRun) return readAll(plan).then(() => describe(plan, "planned"));
+    const rehearse = plan.isResumed ? undefined : install.rehearse;
+    const unsuited = (rehearse || options.isDryRun) && (await readAll(plan, signal, rehearse));
+    if (unsuited) return unsuited;
+    if (options.isDryRun) return describe(plan, "planned");
     const outcome = await runPlan(install, plan, { ...options, signal });
     return "unsuited" in outcome ? outcome : describe(plan, "installed", outcome.summary);
   });
@@ -61,18 +64,39 @@ async function planInstall(system: BackupSystem, given: InstallOptions): Promise
   ).catch((error: unknown) => (error instanceof MemberError ? { unsuited: error.message } : Promise.reject(error)));
 }
 
-async function readAll({ recovery, shards }: InstallPlan): Promise<void> {
+const readToEnd: NonNullable<InstallSystem["rehearse"]> = async (_context, history) => {
+  for (const name of history.base.files) for await (const _ of history.read(name));
+  for await (const _ of history.entries());
+  return undefined;
+};
+
+const counted = (history: ShardHistory, progress: Progress): ShardHistory => ({
+  ...history,
+  async *read(name) {
+    for await (const chunk of history.read(name)) {
+      progress.add(chunk.length);
+      yield chunk;
+    }
+  },
+  async *entries() {
+    for await (const entries of history.entries()) {
+      for (const { data } of entries) progress.add(data.length);
+      yield entries;
+    }
+  },
+});
+
+async function readAll({ recovery, shards }: InstallPlan, signal: AbortSignal, rehearse = readToEnd) {
   const readers = shards.map(({ route }) => readerOf(recovery, route));
   const progress = new Progress();
   const total = shards.reduce((sum, { storedBytes, logBytes }) => sum + storedBytes + logBytes, 0);
   progress.begin("checking the archived objects", { total });
-  const read = async (): Promise<void> => {
-    for (const { history } of readers) {
-      for (const name of history.base.files) for await (const chunk of history.read(name)) progress.add(chunk.length);
-      for await (const entries of history.entries()) for (const { data } of entries) progress.add(data.length);
-    }
+  const read = async (): Promise<Unsuited | undefined> => {
+    let unsuited: Unsuited | undefined;
+    for (const { history } of readers) unsuited ??= await rehearse({ signal, log() {} }, counted(history, progress));
+    return unsuited;
   };
-  await progress.reportDuring(recovery.access.log, () => checked(readers, read));
+  return progress.reportDuring(recovery.access.log, () => checked(readers, read));
 }
 
 function describe(plan: InstallPlan, outcome: InstallResult["outcome"], summary = contentOf(plan)): InstallResult {

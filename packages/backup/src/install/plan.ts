@@ -26,6 +26,8 @@ export interface InstallPlan {
   /** Empty once the members have their copies, and some have committed them. */
   readonly shards: readonly (ShardWork & { readonly route: Route })[];
   readonly isFinished: boolean;
+  /** Whether an earlier command has begun to stage this job. */
+  readonly isResumed?: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -59,7 +61,7 @@ export async function planFor(
     const baseBytes = system.install?.neededBytes(readerOf(recovery, work.route).history.base, work.storedBytes) ?? 0;
     warnings.push(...checkRoom(members, { ...work, baseBytes }));
   }
-  return { recovery, job: resumed ? begun : fresh, shards, isFinished: false, warnings };
+  return { recovery, job: resumed ? begun : fresh, shards, isFinished: false, isResumed: !!resumed, warnings };
 }
 
 async function prepare(system: BackupSystem, options: InstallOptions, members: readonly Member[]): Promise<Recovery> {

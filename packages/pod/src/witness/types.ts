@@ -37,6 +37,8 @@ export interface WitnessOptions {
 export interface Witness {
   /** Why the member must serve nobody, as a phrase. Undefined once it may serve. */
   whyClosed(): string | undefined;
+  /** Whether it is closed for a loss, and not only until the record is read or it has caught up. Since 0.4.0. */
+  hasLostData?(): boolean;
   /** Resolves once the member may serve. Rejects when `signal` aborts. */
   untilOpen(signal: AbortSignal): Promise<void>;
   start(): void;

@@ -54,6 +54,7 @@ export function createWitness(options: WitnessOptions): Witness {
 
   return {
     whyClosed,
+    hasLostData: () => missing().some(({ consent }) => consent !== undefined),
     async untilOpen(signal) {
       while (whyClosed() !== undefined) if (!(await pause(POLL_MS, signal))) signal.throwIfAborted();
     },

@@ -197,6 +197,10 @@ export class RaftDriver implements RaftMember {
     return this.#calls.transfer(to, signal);
   }
 
+  compactLog(): Promise<void> {
+    return this.#snapshotter.writeNow(0);
+  }
+
   accept(socket: Duplex, head: Uint8Array): void {
     this.#endpoint.accept(socket, head);
   }

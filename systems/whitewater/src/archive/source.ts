@@ -11,19 +11,15 @@ import { open, readResponse, requestJson, sendRequest, type Target } from "../cl
 import { responseError } from "../cli/http-response.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import { LOG_END_HEADER, type LogEnd, logPage } from "../http/log-messages.ts";
+import { BASE_FILE } from "../install/replay.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
-import { keysText } from "../store/mass-changes.ts";
+import { storeText } from "../store/mass-changes.ts";
+import { digestSnapshot } from "../store/snapshot-digest.ts";
 import { logBatchOf } from "./log-batch.ts";
 import type { Members } from "./members.ts";
-import { digestSnapshot } from "./snapshot-digest.ts";
 
-/** The only file of a base backup. */
-export const BASE_FILE = "snapshot";
 const DOWNLOAD_IDLE_MS = 30_000;
 const WATCH_TIMEOUT_MS = 5000;
-
-export const storeText = ({ keys, revision }: Pick<LogEnd, "keys" | "revision">): string =>
-  `${keysText(keys)} as of revision ${revision}`;
 
 export class ClusterSource implements BackupSource {
   readonly #members: Members;

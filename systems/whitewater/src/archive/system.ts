@@ -2,23 +2,23 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BackupError } from "@coracle/backup";
-import type { BackupSystem } from "@coracle/backup/archive";
+import type { BackupSystem, RecoveryContext } from "@coracle/backup/archive";
 import { WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
 import { checkFile, summaryOf } from "../cli/backup-file.ts";
 import { requestJson, type Target } from "../cli/client.ts";
 import { type RestoreResult, restore } from "../cli/restore.ts";
 import type { LogEnd } from "../http/log-messages.ts";
+import { replay } from "../install/replay.ts";
 import { backupOf } from "../kv/backup.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
-import { keysText } from "../store/mass-changes.ts";
+import { keysText, storeText } from "../store/mass-changes.ts";
+import { digestSnapshot } from "../store/snapshot-digest.ts";
+import { allMembers, createInstallSystem } from "./install.ts";
 import { Members } from "./members.ts";
-import { replay } from "./replay.ts";
-import { digestSnapshot } from "./snapshot-digest.ts";
-import { ClusterSource, storeText } from "./source.ts";
+import { ClusterSource } from "./source.ts";
 
 /** The file in a backup's folder. It is a snapshot of etcd. */
 export const STORE_FILE = "store";
-const REQUEST_TIMEOUT_MS = 10_000;
 
 /** `env` says how to reach the members; see `Members`. */
 export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
@@ -41,11 +41,8 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
     return written;
   },
 
-  async load({ signal, log }, { folder, isDryRun }) {
-    using members = new Members(env);
-    const target = { ...(await members.all(signal)), timeoutMs: REQUEST_TIMEOUT_MS };
-    return outcomeText(await restore(target, join(folder, STORE_FILE), true, { bump: "auto", isDryRun, log }));
-  },
+  load: (context, { folder, isDryRun }) => loadFolder(env, context, folder, { isReplacing: true, isDryRun }),
+  install: createInstallSystem(env),
 
   firstLoad: {
     async isAwaited(signal) {
@@ -66,15 +63,24 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
     },
     async load(context, folder) {
       if (!(await this.isAwaited(context.signal))) return "The store was written to, so the backup was not loaded.";
-      using members = new Members(env);
-      const target = { ...(await members.all(context.signal)), timeoutMs: REQUEST_TIMEOUT_MS };
-      return outcomeText(await restore(target, join(folder, STORE_FILE), false, { bump: "auto", log: context.log }));
+      return loadFolder(env, context, folder, { isReplacing: false, isDryRun: false });
     },
   },
 });
 
-export function outcomeText({ presentKeys, newRevision, ...backup }: RestoreResult): string {
-  if (presentKeys !== undefined) return `${storeText(backup)} would take the place of ${keysText(presentKeys)}.`;
+async function loadFolder(
+  env: NodeJS.ProcessEnv,
+  { signal, log }: RecoveryContext,
+  folder: string,
+  { isReplacing, isDryRun }: { readonly isReplacing: boolean; readonly isDryRun: boolean },
+): Promise<string> {
+  const target = await allMembers(env, signal);
+  return outcomeText(await restore(target, join(folder, STORE_FILE), isReplacing, { bump: "auto", isDryRun, log }));
+}
+
+export function outcomeText({ presentKeys, newRevision, warning, ...backup }: RestoreResult): string {
+  if (presentKeys !== undefined)
+    return `${storeText(backup)} would take the place of ${keysText(presentKeys)}.${warning ? `\n${warning}` : ""}`;
   const revisions =
     newRevision === undefined
       ? "The members are too old to raise the revision: if this is a new cluster, restart all clients that watch."

@@ -2,16 +2,24 @@
  * Restores a backup into a running cluster. The file is uploaded in parts, to any member that answers, and takes effect
  * atomically with a final commit request. That request is idempotent, and is retried until a member reports its
  * outcome, so the user can be told whether the data was replaced.
+ *
+ * The parts follow from the file and from the restore's label. So a second command that finds its own label on the
+ * members makes the same parts, and sends only those that they lack. The final checksum covers all of them.
  */
-import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
-import { messageOf, systemCode, WhitewaterError, type WhitewaterErrorCode } from "../errors.ts";
+import { Progress } from "@coracle/backup";
+import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import type { LogEnd } from "../http/log-messages.ts";
+import type { RestoreHeadway, RestoreOutlook } from "../http/restore-messages.ts";
+import { checkRoom } from "../kv/restore-room.ts";
 import type { Draft } from "../proto/message.ts";
 import type { BackupPart } from "../store/backup-restore.ts";
-import { checkFile, contentOf, partsOf, summaryOf } from "./backup-file.ts";
-import { type HttpRequest, requestJson, sendRequest, type Target } from "./client.ts";
-import { bumpedTotals, type RevisionBump } from "./revision-bump.ts";
+import { quotaBytesOf } from "../store/footprint.ts";
+import type { VersionRow } from "../store/records.ts";
+import { bumpedTotals, type RevisionBump } from "../store/revision-bump.ts";
+import { checkFile, contentOf, partsOf, sizeOfFile, summaryOf } from "./backup-file.ts";
+import { requestJson, sendRequest, type Target } from "./client.ts";
+import { isTransient, RetryingClient } from "./retrying-client.ts";
 
 export interface RestoreResult {
   readonly keys: number;
@@ -23,27 +31,19 @@ export interface RestoreResult {
   readonly presentKeys?: number;
   /** What `keepReplaced` has written. */
   readonly replacedFile?: string;
+  /** With `isDryRun`: a sentence on what could not be checked. */
+  readonly warning?: string;
 }
 
 /** Larger parts would hold up heartbeats. Only a single larger value makes a larger part. */
 const PART_BYTES = 1 << 20;
-const LOG_EVERY_BYTES = 16 << 20;
-const PAUSE_MS = 200;
-/** Errors on which a request is retried until its timeout, such as during an election or a restart. */
-const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set<WhitewaterErrorCode | undefined>([
-  "unreachable",
-  "timeout",
-  "indeterminate",
-  "no-leader",
-  "lagging",
-  "loading",
-  "leader-changed",
-  "not-formed",
-  "stopped",
-  "unhealthy",
-  "overloaded",
-  "too-many-requests",
-]);
+const HEADWAY_EVERY_MS = 1000;
+const STEPS = {
+  check: "checking the file",
+  measure: "measuring its content",
+  send: "sending it to the members",
+  replace: "replacing all keys",
+};
 
 /** For live migration: passes the file's content through, and appends the changes made at the source since. */
 export type ChangeFollower = (file: AsyncIterable<Draft<BackupPart>>) => AsyncIterable<Draft<BackupPart>>;
@@ -58,7 +58,7 @@ export interface RestoreSettings {
   readonly isDryRun?: boolean | undefined;
   /** Called before the upload if the store was ever written to. Saves it, and resolves with the file. */
   readonly keepReplaced?: (() => Promise<string | undefined>) | undefined;
-  /** Gets a line for each step, and for each 16 MiB that the members have taken. */
+  /** Gets a line for each step, and its share and rate every two seconds. */
   readonly log?: ((line: string) => void) | undefined;
 }
 
@@ -67,42 +67,101 @@ export async function restore(
   target: Target,
   file: string,
   isReplacing: boolean,
-  { timeoutMs = 60_000, follower = (content) => content, bump, isDryRun, keepReplaced, log }: RestoreSettings = {},
+  settings: RestoreSettings = {},
 ): Promise<RestoreResult> {
-  const client = new RetryingClient(target, timeoutMs);
-  let id: string | undefined;
+  const { timeoutMs = 60_000, log = () => {} } = settings;
+  const progress = new Progress(Object.values(STEPS));
+  const run: Run = { ...settings, file, log, progress, client: new RetryingClient(target, timeoutMs) };
   try {
-    log?.("checking the file");
-    await checkFile(file);
-    if (!isReplacing) await checkEmpty(client);
-    if (isDryRun) return { ...(await summaryOf(file)), presentKeys: (await presentStore(client)).keys };
-    const replacedFile = keepReplaced && (await presentStore(client)).revision > 1 && (await keepReplaced());
-    const session = await client.json<RestoreSession>({ method: "POST", path: "/v1/restore?copy" });
-    id = session.id;
-    if (session.isCopy !== true)
-      throw new WhitewaterError(
-        "conflict",
-        "The members run an older version. Upgrade them, or use that version's command.",
-      );
-    log?.("sending it to the members");
-    const { revision, ...sent } = await send(client, id, follower(contentOf(file)), session.partBytes, { bump, log });
-    log?.("replacing all keys");
-    const { keys, revision: newRevision } = await finish(client, id, { ...sent, isFirst: !isReplacing });
-    return { keys, revision, ...(bump !== undefined && { newRevision }), ...(replacedFile && { replacedFile }) };
+    // A follower waits for the operator, whose prompt must stay in sight.
+    return await progress.reportDuring(settings.follower ? () => {} : log, () => runSteps(run, isReplacing));
   } catch (error) {
     if (systemCode(error) === "unknown") throw error;
-    // If this fails, the members remove the parts by themselves after a minute.
-    if (id !== undefined)
-      await sendRequest(target, { method: "DELETE", path: `/v1/restore/${id}` }).catch(() => undefined);
+    if (run.upload && !run.follower && isTransient(error))
+      throw nothingChangedError(error, " Within half an hour, the same command goes on where this one has stopped.");
+    // If this fails, the members remove the parts by themselves.
+    if (run.upload)
+      await sendRequest(target, { method: "DELETE", path: `/v1/restore/${run.upload.id}` }).catch(() => undefined);
     throw nothingChangedError(error);
   }
 }
 
-interface RestoreSession {
+interface Run extends RestoreSettings {
+  readonly file: string;
+  readonly client: RetryingClient;
+  readonly progress: Progress;
+  readonly log: (line: string) => void;
+  upload?: Upload;
+}
+
+interface Upload {
   readonly id: string;
   readonly partBytes: number;
-  /** Missing if a member of an earlier version answers, which can't restore revisions. */
-  readonly isCopy?: boolean;
+  /** How many parts the members had before this command. */
+  readonly parts: number;
+  /** The time for `bump`. */
+  readonly beganAtMs: number;
+}
+
+async function runSteps(run: Run, isReplacing: boolean): Promise<RestoreResult> {
+  const { client, file, progress, bump, keepReplaced } = run;
+  const fileBytes = await sizeOfFile(file);
+  beginStep(run, STEPS.check, fileBytes);
+  const fileHash = await checkFile(file, (bytes) => progress.add(bytes));
+  if (!isReplacing) await checkEmpty(client);
+  beginStep(run, STEPS.measure, fileBytes);
+  const backup = await summaryOf(file, (bytes) => progress.add(bytes));
+  const outlook = await outlookOf(client);
+  // What a follower adds differs each time.
+  const prefix = outlook && !run.follower ? `${fileHash}-${bump ?? "none"}-${outlook.partBytes}-` : undefined;
+  const interrupted = outlook && prefix !== undefined ? findUpload(outlook, prefix) : undefined;
+  // An interrupted upload has passed this check, and has taken some of the room since.
+  const warning = interrupted ? undefined : checkRoom(outlook?.members ?? [], backup);
+  if (run.isDryRun) {
+    const { keys: presentKeys } = await presentStore(client);
+    return { revision: backup.revision, keys: backup.keys, presentKeys, ...(warning && { warning }) };
+  }
+  if (warning) run.log(warning);
+  if (keepReplaced) progress.begin("saving the present keys");
+  const replacedFile = keepReplaced && (await presentStore(client)).revision > 1 && (await keepReplaced());
+  if (interrupted) run.log(`going on after the ${interrupted.parts} parts that the members have`);
+  run.upload = interrupted ?? (await beginUpload(client, prefix));
+  const { revision, ...sent } = await send(run, run.upload, backup.sizeBytes);
+  beginStep(run, STEPS.replace, backup.sizeBytes);
+  using _ = followLoading(run, run.upload.id, backup.sizeBytes);
+  const { keys, revision: newRevision } = await finish(client, run.upload.id, { ...sent, isFirst: !isReplacing });
+  return { keys, revision, ...(bump !== undefined && { newRevision }), ...(replacedFile && { replacedFile }) };
+}
+
+/** The first line has no rate yet. */
+function beginStep({ progress, log }: Run, step: string, total: number): void {
+  progress.begin(step);
+  log(progress.line);
+  progress.begin(step, { total });
+}
+
+/** Undefined if a member of an earlier version answers. */
+export const outlookOf = (client: RetryingClient): Promise<RestoreOutlook | undefined> =>
+  client.json<RestoreOutlook>({ path: "/v1/restore" }).catch((error: unknown) => {
+    if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
+    throw error;
+  });
+
+/** A label is the prefix, and then the time at which the upload began. */
+const findUpload = ({ staged, partBytes }: RestoreOutlook, prefix: string): Upload | undefined =>
+  staged?.label.startsWith(prefix)
+    ? { ...staged, partBytes, beganAtMs: Number(staged.label.slice(prefix.length)) }
+    : undefined;
+
+async function beginUpload(client: RetryingClient, prefix: string | undefined): Promise<Upload> {
+  const beganAtMs = Date.now();
+  const path = `/v1/restore?copy${prefix === undefined ? "" : `&label=${prefix}${beganAtMs}`}`;
+  const { id, partBytes, isCopy } = await client.json<Upload & { isCopy?: boolean }>({ method: "POST", path });
+  if (isCopy) return { id, partBytes, parts: 0, beganAtMs };
+  throw new WhitewaterError(
+    "conflict",
+    "The members run an older version. Upgrade them, or use that version's command.",
+  );
 }
 
 async function presentStore(client: RetryingClient): Promise<Pick<LogEnd, "keys" | "revision">> {
@@ -128,37 +187,51 @@ interface SentParts {
   readonly sum: number;
 }
 
-async function send(
-  client: RetryingClient,
-  id: string,
-  backup: AsyncIterable<Draft<BackupPart>>,
-  maxBytes: number,
-  { bump, log }: RestoreSettings,
-): Promise<SentParts & { readonly revision: number }> {
+async function send(run: Run, upload: Upload, total: number): Promise<SentParts & { readonly revision: number }> {
+  const { client, file, progress, bump, follower = (content) => content } = run;
+  const { id, partBytes: maxBytes, beganAtMs } = upload;
   let parts = 0;
   let sum = 0;
-  let sentBytes = 0;
+  let done = 0;
   let revision = 0;
   const content = async function* () {
-    for await (const piece of backup) {
-      const { totals } = piece;
+    for await (const piece of follower(contentOf(file))) {
+      const { totals, versions = [] } = piece;
       revision = totals?.revision ?? revision;
-      yield totals && bump !== undefined ? { ...piece, totals: bumpedTotals(totals, bump, Date.now()) } : piece;
+      yield totals && bump !== undefined ? { ...piece, totals: bumpedTotals(totals, bump, beganAtMs) } : piece;
+      // What a follower adds is beyond the total.
+      if (done < total) for (const row of versions) done += quotaBytesOf(row as VersionRow);
     }
   };
+  beginStep(run, STEPS.send, total);
   for await (const body of partsOf(content(), Math.min(PART_BYTES, maxBytes))) {
     if (body.length > maxBytes)
       throw new WhitewaterError(
         "too-large",
         `A value of the copy is longer than the members take (${maxBytes} bytes; MAX_REQUEST_KIB).`,
       );
-    await client.json({ method: "PUT", path: `/v1/restore/${id}/${parts}`, body });
+    if (parts < upload.parts) progress.begin(STEPS.send, { total, done });
+    else await client.json({ method: "PUT", path: `/v1/restore/${id}/${parts}`, body });
+    progress.set(done);
     sum = crc32(body, sum);
     parts++;
-    sentBytes += body.length;
-    if (sentBytes % LOG_EVERY_BYTES < body.length) log?.(`${Math.floor(sentBytes / 2 ** 20)} MiB sent`);
   }
   return { parts, sum, revision };
+}
+
+/** A large backup is loaded only in the last step, which must not time out while it gets further. */
+function followLoading({ client, progress }: Run, id: string, total: number): Disposable {
+  let mostBytes = 0;
+  const ask = async (): Promise<void> => {
+    const { loadedBytes } = await requestJson<RestoreHeadway>(client.target, { path: `/v1/restore/${id}` });
+    if (loadedBytes <= mostBytes) return;
+    if (mostBytes === 0) progress.begin(STEPS.replace, { total, done: loadedBytes });
+    mostBytes = loadedBytes;
+    progress.set(loadedBytes);
+    client.extendTimeout();
+  };
+  const timer = setInterval(() => ask().catch(() => undefined), HEADWAY_EVERY_MS);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
 async function finish(
@@ -172,49 +245,21 @@ async function finish(
     if (systemCode(error) === "not-empty")
       throw new WhitewaterError("conflict", "There are keys by now; --replace replaces them all.", { cause: error });
     // If no answer was lost, a refusal means that the restore did not take place.
-    if (!client.mayHaveTakenEffect && !TRANSIENT_CODES.has(systemCode(error))) throw error;
+    if (!client.mayHaveTakenEffect && !isTransient(error)) throw error;
     throw new WhitewaterError(
       "unknown",
       `No member says whether the copy took the place of all keys: ${messageOf(error)}. Either all of it is there or nothing has changed. ` +
-        "Look at a key once the cluster answers; to run this again does no harm.",
+        "Look at a key once the cluster answers; to run this again would replace what was written since.",
       { cause: error },
     );
   }
 }
 
-/** Sends idempotent requests, and retries them on transient errors. */
-class RetryingClient {
-  /** Set once an attempt at the current request has gone unanswered. */
-  mayHaveTakenEffect = false;
-  readonly #target: Target;
-  readonly #timeoutMs: number;
-
-  constructor(target: Target, timeoutMs: number) {
-    this.#target = target;
-    this.#timeoutMs = timeoutMs;
-  }
-
-  async json<T>(request: HttpRequest): Promise<T> {
-    this.mayHaveTakenEffect = false;
-    const deadline = performance.now() + this.#timeoutMs;
-    for (;;) {
-      try {
-        return await requestJson<T>(this.#target, { ...request, isRepeatable: true });
-      } catch (error) {
-        const code = systemCode(error);
-        this.mayHaveTakenEffect ||= code === "timeout" || code === "indeterminate";
-        if (!TRANSIENT_CODES.has(code) || this.#target.signal?.aborted || performance.now() > deadline) throw error;
-      }
-      await delay(PAUSE_MS);
-    }
-  }
-}
-
-function nothingChangedError(cause: unknown): WhitewaterError {
+export function nothingChangedError(cause: unknown, advice = ""): WhitewaterError {
   const text = messageOf(cause).replace(/\.$/, "");
   return new WhitewaterError(
     cause instanceof WhitewaterError ? cause.code : "refused",
-    `${text}. Nothing was changed.`,
+    `${text}. Nothing was changed.${advice}`,
     { cause },
   );
 }

@@ -2,10 +2,11 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { WhitewaterError } from "../errors.ts";
 import type { BackupFormat } from "../kv/backup.ts";
+import type { RevisionBump } from "../store/revision-bump.ts";
+import { requestJson } from "./client.ts";
 import type { EtcdSource } from "./etcd-client.ts";
 import { KEEP_OPTIONS, type KeepOptions, keepReplaced } from "./keep-replaced.ts";
 import type { RestoreResult, RestoreSettings } from "./restore.ts";
-import type { RevisionBump } from "./revision-bump.ts";
 import { type GlobalOptions, print } from "./shared.ts";
 
 const FORMATS: readonly BackupFormat[] = ["etcd", "whitewater"];
@@ -63,12 +64,16 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
       print(globals().json ? JSON.stringify(saved) : `${file}: revision ${saved.revision}, ${saved.sizeBytes} bytes`);
     });
   group
+    .command("room", { hidden: true })
+    .description("print each member's room as JSON, for a command that has the backup elsewhere")
+    .action(async () => print(JSON.stringify(await requestJson(globals().target, { path: "/v1/restore" }))));
+  group
     .command("restore [file]")
     .description("load a copy into a running cluster, in one step or not at all; - means standard input")
     .option("--replace", "replace all present keys, after saving them")
     .option(...KEEP_OPTIONS[0])
     .option(...KEEP_OPTIONS[1])
-    .option("--dry-run", "check the copy and say what it would replace, but change nothing")
+    .option("--dry-run", "check the copy and the members' room, and say what it would replace, but change nothing")
     .option(
       "--bump-revision <amount>",
       "raise the copy's revision by this much, or with auto above any that was used; implies --mark-compacted",
@@ -100,9 +105,10 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
     });
 }
 
-function restoredText({ keys, revision, newRevision, presentKeys }: RestoreResult): string {
+function restoredText({ keys, revision, newRevision, presentKeys, warning }: RestoreResult): string {
   const copy = `${keys} keys of revision ${revision}`;
-  if (presentKeys !== undefined) return `${copy} would replace ${presentKeys} keys. Nothing was changed.`;
+  if (presentKeys !== undefined)
+    return `${copy} would replace ${presentKeys} keys. ${warning ? `${warning} ` : ""}Nothing was changed.`;
   return newRevision === undefined ? `${copy} restored` : `${copy} restored; the revision is now ${newRevision}`;
 }
 

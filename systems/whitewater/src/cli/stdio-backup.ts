@@ -1,6 +1,6 @@
 /** Streams backups through standard output and input, for running the command in a pod while the file is elsewhere. */
-import { createWriteStream } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
+import { createWriteStream, existsSync } from "node:fs";
+import { mkdtemp, open as openFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Writable } from "node:stream";
@@ -40,9 +40,15 @@ export async function restoreFrom(
 ): Promise<RestoreResult> {
   const dir = await mkdtemp(join(tmpdir(), "whitewater-"));
   try {
-    const file = join(dir, "store");
-    await pipeline(takeBytes(input, sizeBytes), createWriteStream(file, { mode: 0o600 }));
-    return await restore(target, file, isReplacing, settings);
+    await using handle = await openFile(join(dir, "store"), "w+", 0o600);
+    // Where a file can be opened without its name, not even a killed process leaves the data behind.
+    const unnamed = `/proc/self/fd/${handle.fd}`;
+    const file = existsSync(unnamed) ? unnamed : join(dir, "store");
+    if (file === unnamed) await rm(dir, { recursive: true });
+    await pipeline(takeBytes(input, sizeBytes), createWriteStream(file));
+    return await restore(target, file, isReplacing, settings).catch((error: Error) => {
+      throw Object.assign(error, { message: error.message.replace(file, "The input") });
+    });
   } finally {
     await rm(dir, { recursive: true, force: true });
   }

@@ -25,6 +25,8 @@ export interface ClusterAnswer {
   readonly keys?: number;
   /** Why the member serves nobody, if its store is older than its witness says. */
   readonly missingData?: string;
+  /** Whether it can install a backup from the agent. Since 0.4.0. */
+  readonly canInstall?: boolean;
   readonly self: {
     readonly id: string;
     readonly role: string;

@@ -43,6 +43,7 @@ export function cluster({ raft, kv, missingData }: RunningMember): RouteResponse
     revision: kv.status().revision,
     keys: kv.status().keys,
     missingData: missingData?.(),
+    canInstall: true,
     self: { id, role, commitIndex, appliedIndex, lastIndex },
     members,
   });

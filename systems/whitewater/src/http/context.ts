@@ -1,5 +1,5 @@
 /** The dependencies of the HTTP routes. */
-import type { FinalLogOffer } from "@coracle/backup/member";
+import type { FinalLogOffer, InstallReceiver } from "@coracle/backup/member";
 import type { Damage } from "@coracle/base/integrity";
 import type { HealthServer } from "@coracle/pod";
 import type { CommittedLog, Raft } from "@coracle/raft";
@@ -7,6 +7,7 @@ import type { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/caller.ts";
 import type { RequiredAccess } from "../auth/required-access.ts";
 import { WhitewaterError } from "../errors.ts";
+import type { Room } from "../kv/restore-room.ts";
 import type { Kv } from "../kv/types.ts";
 import type { BootstrapRequest, PodReport } from "../membership/types.ts";
 import type { Store } from "../store/types.ts";
@@ -20,8 +21,11 @@ export interface RunningMember {
   readonly kv: Kv;
   readonly auth: Auth;
   readonly finalLog: FinalLogOffer<CommittedLog>;
+  readonly installReceiver: Pick<InstallReceiver, "accept">;
   /** Has all members keep the entries after `index` for the backup agent. */
   keepLogAfter(index: number): void;
+  /** What it has for a restore. */
+  room(): Room;
   /** Why the store is incomplete or wrong, if it is. */
   damage?(): Damage | undefined;
   /** Why the store is older than its witness says, or may be. */

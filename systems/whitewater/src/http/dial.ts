@@ -9,7 +9,7 @@ import { parsePodReport } from "../membership/parse.ts";
 import type { BootstrapRequest, PodReport } from "../membership/types.ts";
 import { isAllowed } from "./allowed-names.ts";
 import { type MessageMacs, macHeader, macIn, noMacs } from "./message-macs.ts";
-import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
+import { INSTALL_PATH, INSTALL_PROTOCOL, PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { readTls, type TlsFiles } from "./tls.ts";
 
 /** A report names every member at most twice. */
@@ -86,11 +86,26 @@ export async function askMembership(
 }
 
 /** Opens a connection on which both sides use Raft's protocol. Rejects with `unreachable`. */
-export function dialRaft(address: string, tls: TlsFiles | undefined, signal: AbortSignal): Promise<Duplex> {
+export async function dialRaft(address: string, tls: TlsFiles | undefined, signal: AbortSignal): Promise<Duplex> {
+  const headers = { connection: "Upgrade", upgrade: RAFT_PROTOCOL };
+  return upgraded(address, open(address, tls, { path: RAFT_PATH, headers, signal }));
+}
+
+/** The same for the backup agent, which has only the CA's certificate. It proves the members' secret afterwards. */
+export async function dialInstaller(
+  address: string,
+  ca: string | Buffer | undefined,
+  signal: AbortSignal,
+): Promise<Duplex> {
+  const options = { path: INSTALL_PATH, headers: { connection: "Upgrade", upgrade: INSTALL_PROTOCOL }, signal };
+  if (ca === undefined) return upgraded(address, open(address, undefined, options));
+  const tls = { ca, checkServerIdentity: () => undefined, agent: false };
+  return upgraded(address, httpsRequest(`https://${address}`, { ...options, ...tls }));
+}
+
+function upgraded(address: string, request: ClientRequest): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const fail = (error: unknown): void => reject(unreachable(address, error));
-    const headers = { connection: "Upgrade", upgrade: RAFT_PROTOCOL };
-    const request = open(address, tls, { path: RAFT_PATH, headers, signal });
     const clearDeadline = setDeadline(request, address, DIAL_TIMEOUT_MS);
     request.once("close", clearDeadline);
     request.on("error", fail);

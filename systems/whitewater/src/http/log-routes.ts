@@ -5,6 +5,7 @@
 import { WhitewaterError } from "../errors.ts";
 import { whilePinned } from "../kv/revision-pins.ts";
 import { refuse } from "../refusals.ts";
+import { FIRST_REVISION } from "../store/keyspace.ts";
 import { badRequest, type RouteRequest, refuseUnknownParameters, wholeNumber } from "./call.ts";
 import type { RunningMember } from "./context.ts";
 import { LOG_END_HEADER, type LogEnd, logPage } from "./log-messages.ts";
@@ -17,6 +18,9 @@ const PAGE_BYTES = 1 << 20;
 function requireAllData(member: RunningMember): void {
   const reason = member.missingData?.();
   if (reason !== undefined) throw refuse("not-open", {}, reason);
+  // The entries of such a restore mean nothing without the members' copies.
+  if (member.store.stagedRestore?.isLocal && member.store.revision === FIRST_REVISION)
+    throw refuse("not-open", {}, "the members are installing a backup");
 }
 
 /** With `?before-restore`, a member that lacks data answers too. */

@@ -1,10 +1,35 @@
 /** The HTTP routes that restore a backup: begin, upload parts, finish. Nothing is visible before `finish`. */
 import type { Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
-import { featureReplies, membersWithoutFeature } from "../membership/features.ts";
+import { askOthers, featureReplies, membersWithoutFeature } from "../membership/features.ts";
 import { badRequest, jsonBody, type RouteRequest } from "./call.ts";
 import type { RunningMember } from "./context.ts";
 import { json, type RouteResponse } from "./response.ts";
+import { RESTORE_ROOM, type RestoreHeadway, type RestoreOutlook } from "./restore-messages.ts";
+
+const ROOM_TIMEOUT_MS = 3000;
+
+export async function getOutlook({ raft, store, kv, room }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
+  await raft.readBarrier(call.signal);
+  const others = await askOthers(raft, RESTORE_ROOM, ROOM_TIMEOUT_MS);
+  const { id: self, members } = raft.status();
+  const roomOf = (id: string) => {
+    const answer = others.find((other) => other.id === id)?.answer;
+    return answer ? JSON.parse(answer) : undefined;
+  };
+  const staged = store.stagedRestore;
+  return json({
+    members: members.map(({ id, name }) => ({ name, room: id === self ? room() : roomOf(id) })),
+    partBytes: kv.restores.partBytes,
+    staged: staged && { id: staged.id, label: staged.label, parts: staged.parts },
+  } satisfies RestoreOutlook);
+}
+
+/** Without a read barrier, which would wait for the very entry that is asked about. */
+export function getHeadway({ store: { stagedRestore } }: RunningMember, call: RouteRequest): RouteResponse {
+  if (stagedRestore?.id !== idOf(call)) throw new WhitewaterError("not-found", "This restore is not under way.");
+  return json({ loadedBytes: stagedRestore.keys.sizeBytes } satisfies RestoreHeadway);
+}
 
 /** With `?copy`, the parts are a full backup, with history, leases and users. Otherwise they are keys and values. */
 export async function beginRestore({ raft, kv }: RunningMember, call: RouteRequest): Promise<RouteResponse> {
@@ -12,7 +37,8 @@ export async function beginRestore({ raft, kv }: RunningMember, call: RouteReque
   // A member that can't restore at all gives an empty reply. One that can't restore a full backup gives an older one.
   await checkMembers(raft, (answer) => (isCopy ? answer === featureReplies["knows-restore"] : answer !== ""));
   const { partBytes } = kv.restores;
-  return json({ id: await kv.restores.begin(call.signal, isCopy), partBytes, isCopy }, 201);
+  const label = call.query.get("label") ?? "";
+  return json({ id: await kv.restores.begin(call.signal, isCopy, { label }), partBytes, isCopy }, 201);
 }
 
 /**

@@ -10,7 +10,7 @@ import { getBase, getFinalLog, getLog, getLogEnd, releaseLog, watchLog } from ".
 import { macHeader, macIn, noMacs } from "./message-macs.ts";
 import { PEER_PATH } from "./peer-paths.ts";
 import { failure, json, type RouteResponse } from "./response.ts";
-import { addPart, beginRestore, dropRestore, finishRestore } from "./restore-routes.ts";
+import { addPart, beginRestore, dropRestore, finishRestore, getHeadway, getOutlook } from "./restore-routes.ts";
 import { watchKey } from "./watch-route.ts";
 
 export interface Route {
@@ -116,6 +116,8 @@ export const routes: readonly Route[] = [
   { method: "GET", path: "/v1/log/watch", access: "root", takesProof: true, run: withMember(watchLog) },
   { method: "DELETE", path: "/v1/log/watch", access: "root", takesProof: true, run: withMember(releaseLog) },
   { method: "GET", path: "/v1/log/final", access: "root", takesProof: true, run: withMember(getFinalLog) },
+  { method: "GET", path: "/v1/restore", access: "root", takesProof: true, run: withMember(getOutlook) },
+  { method: "GET", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(getHeadway) },
   { method: "POST", path: "/v1/restore", access: "root", takesProof: true, run: withMember(beginRestore) },
   { method: "PUT", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(addPart) },
   { method: "POST", path: "/v1/restore/*", access: "root", takesProof: true, run: withMember(finishRestore) },

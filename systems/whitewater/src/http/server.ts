@@ -10,7 +10,7 @@ import { messageOf, WhitewaterError } from "../errors.ts";
 import { isAllowed } from "./allowed-names.ts";
 import { type RouteRequest, readBody } from "./call.ts";
 import { contextForCaller, type HttpContext } from "./context.ts";
-import { PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
+import { INSTALL_PATH, INSTALL_PROTOCOL, PEER_PATH, RAFT_PATH, RAFT_PROTOCOL } from "./peer-paths.ts";
 import { provenCall } from "./request-proof.ts";
 import { errorResponse, failure, type RouteResponse, write } from "./response.ts";
 import { findRoute, type Route } from "./routes.ts";
@@ -213,13 +213,16 @@ class Listener implements HttpServer {
     return secured.authorized === true && isAllowed(tls.allowed, secured.getPeerCertificate());
   }
 
-  /** Accepts a member that wants to use Raft. The handshake that follows checks its protocol, cluster and id. */
+  /** Accepts a member that wants to use Raft, or the backup agent. The handshake that follows checks who it is. */
   #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const member = this.#options.context.member();
+    // The agent has no certificate. Its handshake always takes proof of the members' secret.
+    const isAgent = request.url === INSTALL_PATH;
+    const protocol = isAgent ? INSTALL_PROTOCOL : RAFT_PROTOCOL;
     const refusal =
-      request.url !== RAFT_PATH || request.headers.upgrade !== RAFT_PROTOCOL
+      (!isAgent && request.url !== RAFT_PATH) || request.headers.upgrade !== protocol
         ? "404 Not Found"
-        : !this.#isPeer(socket) || this.#checkOrigin(request, RAFT_PATH) !== undefined
+        : !(isAgent || this.#isPeer(socket)) || this.#checkOrigin(request, RAFT_PATH) !== undefined
           ? "403 Forbidden"
           : member === undefined || this.#isStopping
             ? "503 Service Unavailable"
@@ -228,8 +231,8 @@ class Listener implements HttpServer {
     if (refusal !== undefined || !member) return void socket.end(`HTTP/1.1 ${refusal}\r\nconnection: close\r\n\r\n`);
     this.#upgraded.add(socket);
     socket.once("close", () => this.#upgraded.delete(socket));
-    socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${RAFT_PROTOCOL}\r\n\r\n`);
-    member.raft.accept(socket, head);
+    socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${protocol}\r\n\r\n`);
+    (isAgent ? member.installReceiver : member.raft).accept(socket, head);
   }
 }
 

@@ -6,6 +6,7 @@ import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import type { RaftLimits } from "@coracle/raft";
 import type { Footprint } from "../store/footprint.ts";
+import type { StoreOptions } from "../store/store.ts";
 
 export interface Memory {
   readonly heapBytes: number;
@@ -49,14 +50,15 @@ function oldSpaceBytes(): number {
 
 /**
  * A deletion takes at most 0.8 times the heap of the key that it deletes, so even a full store can delete all its keys
- * at once within `peak`. What `peak` leaves is for the log, clients, and garbage.
+ * at once within `peak`. It also holds the encoded backup of a store whose quota is a quarter of the memory.
+ * What `peak` leaves is for the log, clients, and garbage.
  */
 export function memoryLimits({ heapBytes, totalBytes }: Memory = processMemory()): MemoryLimits {
   const heap = Math.max(Math.min(heapBytes, totalBytes / 2) - PROGRAM_BYTES, PROGRAM_BYTES);
   const capped = (max: number, share: number): number => Math.floor(Math.min(max, share));
   return {
     store: { heapBytes: 0.44 * heap, totalBytes: 0.4 * totalBytes },
-    peak: { heapBytes: 0.8 * heap, totalBytes: 0.6 * totalBytes },
+    peak: { heapBytes: 0.8 * heap, totalBytes: 0.625 * totalBytes },
     pendingHeapBytes: 0.05 * heap,
     log: {
       snapshotBytes: capped(32 * MIB, totalBytes / 64),
@@ -78,3 +80,15 @@ export const shareOf = ({ heapBytes, bufferBytes }: Footprint, limit: Memory): n
 /** Whether `footprint` and a store as large as the limits allow fit at the same time. */
 export const fitsBesideFullStore = ({ heapBytes, bufferBytes }: Footprint, { store, peak }: MemoryLimits): boolean =>
   heapBytes + store.heapBytes <= peak.heapBytes && heapBytes + bufferBytes + store.totalBytes <= peak.totalBytes;
+
+/** Up to here, a restore loads its backup beside the present keys. The rest of `peak` is for the encoded remainder. */
+export const stagingLimit = ({ store, peak }: Pick<MemoryLimits, "store" | "peak">): Memory => ({
+  heapBytes: (store.heapBytes + peak.heapBytes) / 2,
+  // Less than a full store, because the log may still have a second copy of all that is loaded.
+  totalBytes: 0.75 * store.totalBytes,
+});
+
+export const storeOptionsOf = (memory: MemoryLimits): StoreOptions => ({
+  fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory),
+  hasRoomToStage: (footprint) => shareOf(footprint, stagingLimit(memory)) < 1,
+});

@@ -8,7 +8,8 @@
 import { WhitewaterError } from "../errors.ts";
 import { rangeRequest } from "../proto/kv.ts";
 import { refuse } from "../refusals.ts";
-import { type Footprint, NO_FOOTPRINT, plus, VERSION_BYTES } from "../store/footprint.ts";
+import { type Footprint, plus, VERSION_BYTES } from "../store/footprint.ts";
+import { footprintWithRestore } from "../store/state.ts";
 import type { Store } from "../store/types.ts";
 import type { WriteCost } from "./cost.ts";
 import { type MemoryLimits, shareOf } from "./memory.ts";
@@ -78,7 +79,8 @@ export class Quota {
   /** Throws WhitewaterError `no-space` if the backup that is being restored may not grow any more. */
   checkRestore(): void {
     const { store, memory } = this.#options;
-    if (shareOf(store.stagedRestore?.keys ?? NO_FOOTPRINT, memory.store) > 1)
+    const staged = store.stagedRestore;
+    if (staged && shareOf(plus(staged.keys, staged.deferred.size), memory.store) > 1)
       throw new WhitewaterError("no-space", "The copy needs more memory than a member has. Raise the memory limit.");
     if (shareOf(this.#withStagedRestore(), memory.peak) > 1)
       throw new WhitewaterError(
@@ -131,8 +133,7 @@ export class Quota {
   }
 
   #withStagedRestore(): Footprint {
-    const { footprint, stagedRestore } = this.#options.store;
-    return stagedRestore === undefined ? footprint : plus(footprint, stagedRestore.keys);
+    return footprintWithRestore(this.#options.store);
   }
 
   /** Says which limit the write would exceed; undefined if none. */

@@ -6,9 +6,12 @@
 import { openReader } from "@coracle/base/readers";
 import { refuse } from "../refusals.ts";
 import { type Footprint, minus, plus } from "../store/footprint.ts";
+import { footprintWithRestore } from "../store/state.ts";
 import type { Store } from "../store/types.ts";
 import { type Memory, shareOf } from "./memory.ts";
 import type { Kv } from "./types.ts";
+
+type PinnedStore = Pick<Store, "footprint" | "freed" | "stagedRestore">;
 
 interface Pin {
   /** The store's total of freed memory when the pin was taken. */
@@ -17,12 +20,12 @@ interface Pin {
 }
 
 export class RevisionPins {
-  readonly #store: Pick<Store, "footprint" | "freed">;
+  readonly #store: PinnedStore;
   readonly #peak: Memory;
   /** Oldest first. */
   readonly #pins = new Set<Pin>();
 
-  constructor(store: Pick<Store, "footprint" | "freed">, peak: Memory) {
+  constructor(store: PinnedStore, peak: Memory) {
     this.#store = store;
     this.#peak = peak;
   }
@@ -37,7 +40,7 @@ export class RevisionPins {
   tick(): void {
     for (const pin of this.#pins) {
       const pinned = minus(this.#store.freed, pin.freed);
-      if (pinned.heapBytes === 0 || shareOf(plus(this.#store.footprint, pinned), this.#peak) <= 1) return;
+      if (pinned.heapBytes === 0 || shareOf(plus(footprintWithRestore(this.#store), pinned), this.#peak) <= 1) return;
       this.#pins.delete(pin);
       pin.drop();
     }

@@ -23,6 +23,8 @@ export interface StagedRestoreOptions {
 }
 
 const IDLE_TIMEOUT_MS = 60_000;
+/** For a restore with a label: long enough to replace a pod, and to fetch the backup again. */
+const RESUMABLE_TIMEOUT_MS = 30 * 60_000;
 /** Additional bytes for a part, so that the largest value that could be written can also be restored. */
 const SPARE_BYTES = 1024;
 
@@ -37,19 +39,21 @@ export function createStagedRestores(options: StagedRestoreOptions): StagedResto
     if (body.length > partBytes) throw refuse("request-too-large");
     if (rows.decode(body).rows.some(({ key }) => key === "")) throw refuse("empty-key");
     quota.checkRestore();
-    if (quotaBytes === 0 || (store.stagedRestore?.keys.sizeBytes ?? 0) + body.length <= quotaBytes) return;
+    const staged = store.stagedRestore;
+    const stagedBytes = staged ? staged.keys.sizeBytes + staged.deferred.size.sizeBytes : 0;
+    if (quotaBytes === 0 || stagedBytes + body.length <= quotaBytes) return;
     throw new WhitewaterError("no-space", `The copy is larger than the quota of ${quotaBytes} bytes (QUOTA_MIB).`);
   }
 
   return {
     partBytes,
-    async begin(signal, isFullBackup = false) {
-      const id = randomBytes(8).toString("hex");
-      await proposer.propose(isFullBackup ? "restoreBeginBackup" : "restoreBegin", { id }, { signal });
+    async begin(signal, isFullBackup = false, { id = randomBytes(8).toString("hex"), ...request } = {}) {
+      await proposer.propose(isFullBackup ? "restoreBeginBackup" : "restoreBegin", { ...request, id }, { signal });
       return id;
     },
     async add(part, signal) {
-      check(part);
+      // A part that is sent again takes no more room.
+      if (part.id !== store.stagedRestore?.id || part.number >= store.stagedRestore.parts) check(part);
       // The limit for clients does not include the frame around the part.
       return proposer.propose("restorePart", part, { signal, maxBytes: partBytes + SPARE_BYTES });
     },
@@ -63,11 +67,12 @@ export function createStagedRestores(options: StagedRestoreOptions): StagedResto
     },
     tick() {
       void staleLeases.end();
-      const { id = "", parts = 0 } = store.stagedRestore ?? {};
+      const { id = "", parts = 0, label } = store.stagedRestore ?? {};
+      const timeoutMs = label ? RESUMABLE_TIMEOUT_MS : IDLE_TIMEOUT_MS;
       if (lastProgress !== `${id}/${parts}`) [lastProgress, lastProgressMs] = [`${id}/${parts}`, nowMs()];
-      if (id === "" || nowMs() - lastProgressMs < IDLE_TIMEOUT_MS || !proposer.isLeader) return;
+      if (id === "" || nowMs() - lastProgressMs < timeoutMs || !proposer.isLeader) return;
       lastProgressMs = nowMs();
-      // If the proposal fails or times out, it is retried after another `IDLE_TIMEOUT_MS`.
+      // If the proposal fails or times out, it is retried after another `timeoutMs`.
       proposer.propose("restoreDrop", { id, parts }).catch(() => undefined);
     },
   };

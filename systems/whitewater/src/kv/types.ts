@@ -13,7 +13,7 @@ import type {
 } from "../proto/kv.ts";
 import type { Draft } from "../proto/message.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, RangeResult, TxnResult } from "../store/results.ts";
-import type { FinishedRestore, FinishRequest, Part } from "../store/staged-restore.ts";
+import type { BeginRequest, FinishedRestore, FinishRequest, Part } from "../store/staged-restore.ts";
 import type { Backup, BackupFormat } from "./backup.ts";
 
 export type { Compare, KeyValue, RequestOp };
@@ -93,7 +93,7 @@ export interface StagedRestores {
   /** Longest part that is accepted. */
   readonly partBytes: number;
   /** Resolves with the restore's id. A full backup has revisions and leases; otherwise parts are keys and values. */
-  begin(signal?: AbortSignal, isFullBackup?: boolean): Promise<string>;
+  begin(signal?: AbortSignal, isFullBackup?: boolean, request?: Partial<BeginRequest>): Promise<string>;
   /** Resolves with the number of parts received. */
   add(part: Part, signal?: AbortSignal): Promise<number>;
   finish(finish: FinishRequest, signal?: AbortSignal): Promise<FinishedRestore>;

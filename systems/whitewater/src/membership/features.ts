@@ -2,7 +2,7 @@
  * Feature detection for rolling upgrades: finds members whose version does not know a certain kind of log entry. They
  * would skip it, and their data would diverge.
  */
-import type { Raft } from "@coracle/raft";
+import type { Member, Raft } from "@coracle/raft";
 
 /** Each probe that members send each other, with this version's reply. Older versions reply differently. */
 export const featureReplies = { "knows-restore": "copies with alarms", "knows-users": "yes" } as const;
@@ -18,21 +18,28 @@ export interface OutdatedMember {
   readonly isUnreachable: boolean;
 }
 
+/** Each other member with its answer; undefined if it gives none in time. */
+export function askOthers(
+  raft: Pick<Raft, "status" | "request">,
+  method: string,
+  timeoutMs: number,
+): Promise<readonly (Member & { readonly answer: string | undefined })[]> {
+  const { id: self, members } = raft.status();
+  const ask = async (member: Member) => {
+    const bytes = await raft
+      .request(member.id, method, new Uint8Array(), AbortSignal.timeout(timeoutMs))
+      .catch(() => undefined);
+    return { ...member, answer: bytes && Buffer.from(bytes).toString() };
+  };
+  return Promise.all(members.filter(({ id }) => id !== self).map(ask));
+}
+
 export async function membersWithoutFeature(
   raft: Pick<Raft, "status" | "request">,
   probe: FeatureProbe,
   hasFeature: (answer: string) => boolean = (answer) => answer !== "",
 ): Promise<readonly OutdatedMember[]> {
-  const { id: self, members } = raft.status();
-  const others = members.filter(({ id }) => id !== self);
-  const answers = await Promise.all(
-    others.map(({ id }) =>
-      raft.request(id, probe, new Uint8Array(), AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => undefined),
-    ),
-  );
-  return others.flatMap(({ name }, index): OutdatedMember[] => {
-    const answer = answers[index];
-    if (answer === undefined) return [{ name, isUnreachable: true }];
-    return hasFeature(Buffer.from(answer).toString()) ? [] : [{ name, isUnreachable: false }];
-  });
+  return (await askOthers(raft, probe, REQUEST_TIMEOUT_MS))
+    .filter(({ answer }) => answer === undefined || !hasFeature(answer))
+    .map(({ name, answer }) => ({ name, isUnreachable: answer === undefined }));
 }

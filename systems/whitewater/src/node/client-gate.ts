@@ -25,6 +25,7 @@ export interface ClientGate {
   readonly auth: Auth;
   /** Undefined while clients are served. */
   whyClosed(): string | undefined;
+  awaitsBackup(): boolean;
 }
 
 export function gateClients(auth: Auth, options: ClientGateOptions): ClientGate {
@@ -50,6 +51,7 @@ export function gateClients(auth: Auth, options: ClientGateOptions): ClientGate 
   };
   return {
     whyClosed,
+    awaitsBackup,
     auth: {
       ...auth,
       servicesFor(rule, caller) {

@@ -1,7 +1,8 @@
 /** Starts a member once it belongs to a cluster: Raft log, store, client ports, and the membership reconciler. */
 
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { FinalLogOffer } from "@coracle/backup/member";
+import { FinalLogOffer, InstallReceiver } from "@coracle/backup/member";
 import { joinHostPort } from "@coracle/base/address";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost, logSink, trustedNetworks, type Witness } from "@coracle/pod";
@@ -11,9 +12,13 @@ import type { Tokens } from "../auth/tokens.ts";
 import { type EtcdServer, type ServeEtcdOptions, serveEtcd } from "../etcd/serve.ts";
 import type { RunningMember } from "../http/context.ts";
 import { dialRaft } from "../http/dial.ts";
+import { RESTORE_ROOM } from "../http/restore-messages.ts";
 import { followTls, readTls, type TlsFiles } from "../http/tls.ts";
+import { PREPARED_RESTORE } from "../install/commit.ts";
+import { MemberInstaller } from "../install/installer.ts";
 import { createKv } from "../kv/kv.ts";
-import { fitsBesideFullStore, memoryLimits, processMemory } from "../kv/memory.ts";
+import { memoryLimits, processMemory, storeOptionsOf } from "../kv/memory.ts";
+import { contentSizeOf, type Room } from "../kv/restore-room.ts";
 import type { Kv } from "../kv/types.ts";
 import { hasMember } from "../membership/acceptor.ts";
 import type { DesiredReplicas } from "../membership/desired-replicas.ts";
@@ -59,7 +64,7 @@ export interface MemberOptions {
   readonly desiredReplicas: DesiredReplicas;
   readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
-  readonly witness: Pick<Witness, "whyClosed">;
+  readonly witness: Pick<Witness, "whyClosed" | "hasLostData">;
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
   readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "callStats">>;
@@ -89,10 +94,15 @@ const CATCH_UP_MS = 60_000;
 export async function startMember(options: MemberOptions): Promise<WhitewaterMember> {
   const { settings, clientTls, peerAuth, discovery, desiredReplicas, disk, logger } = options;
   const memory = memoryLimits(processMemory(mibToBytes(settings.memoryLimitMib)));
-  const store = createStore({ fitsTwice: (footprint) => fitsBesideFullStore(footprint, memory) });
+  const store = createStore(storeOptionsOf(memory));
   let ownPort = settings.etcdPort;
   const raft: RaftMember = await openRaft({
-    ...raftOptions(options, store, { raft: () => raft, reconciler: () => reconciler, etcdPort: () => ownPort }),
+    ...raftOptions(options, store, {
+      raft: () => raft,
+      reconciler: () => reconciler,
+      etcdPort: () => ownPort,
+      installer: () => installer,
+    }),
     limits: memory.log,
   });
   const reconciler = new Reconciler({
@@ -139,13 +149,23 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     checkMembers: () => checkMembersSupportUsers(raft),
     onWrongPassword: (user, address) => logger.warn("a wrong password", { user, address }),
   });
-  const { auth, whyClosed } = gateClients(ungated, {
+  const { auth, whyClosed, awaitsBackup } = gateClients(ungated, {
     store,
     raft,
     settings,
     missingData,
     logger,
     signal: stopped.signal,
+  });
+  const room = () => roomOf(options, store);
+  const hasLostData = () => options.witness.hasLostData?.() === true;
+  const gate = { whyClosed, hasLostData, awaitsBackup };
+  const installer = new MemberInstaller({ raft, store, restores: kv.restores, room, signal: stopped.signal, ...gate });
+  const installReceiver = await InstallReceiver.open({
+    id: options.self.name,
+    dir: join(settings.dataDir, "install"),
+    secrets: peerAuth?.proof.secrets ?? (() => []),
+    installer,
   });
   const ports = new EtcdPorts(raft);
   const etcd = await serveEtcd({
@@ -182,6 +202,8 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     store,
     finalLog: new FinalLogOffer(),
     keepLogAfter: keepLogOnAllMembers(raft),
+    room,
+    installReceiver,
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
     whyClosed,
@@ -196,10 +218,18 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
       disk.stop();
       ports.stop();
       unfollowTls?.();
+      await installReceiver.stop();
       await stopServing(etcd, auth, kv, raft);
     },
   };
 }
+
+const roomOf = ({ settings, disk }: MemberOptions, store: Store): Room => ({
+  present: contentSizeOf(store),
+  quotaBytes: mibToBytes(settings.quotaMib),
+  memory: processMemory(mibToBytes(settings.memoryLimitMib)),
+  diskBytes: Math.min(disk.freeBytes(), Number.MAX_SAFE_INTEGER) - mibToBytes(settings.diskReserveMib),
+});
 
 const withTimes = <T extends Pick<Raft, "propose">>(raft: T): T => ({
   ...raft,
@@ -211,12 +241,13 @@ interface PeerRequestTargets {
   readonly raft: () => RaftMember;
   readonly reconciler: () => Reconciler;
   readonly etcdPort: () => number;
+  readonly installer: () => MemberInstaller;
 }
 
 const raftOptions = (
   options: MemberOptions,
   store: Store,
-  { raft, reconciler, etcdPort }: PeerRequestTargets,
+  { raft, reconciler, etcdPort, installer }: PeerRequestTargets,
 ): RaftOptions => {
   const { identity, initialCluster, settings, tls, peerAuth, locations, logger } = options;
   return {
@@ -230,6 +261,8 @@ const raftOptions = (
     busyConnect: { url: BUSY_DIAL.href, data: tls },
     onRequest: async (_from, method, payload) => {
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
+      if (method === RESTORE_ROOM) return Buffer.from(JSON.stringify(roomOf(options, store)));
+      if (method === PREPARED_RESTORE) return Buffer.from(installer().restore.prepared);
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
       if (method === IS_CLUSTER_COMPLETE) return Buffer.from(reconciler().isClusterComplete() ? "yes" : "no");
       if (method === KEEP_LOG) raft().log.keepAfter(Number(Buffer.from(payload).toString()));

@@ -4,6 +4,7 @@ import type { RaftMetrics } from "@coracle/raft";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { CallStats } from "../etcd/call-stats.ts";
 import type { RunningMember } from "../http/context.ts";
+import { diskShortfallBytes, lackingLimits } from "../kv/restore-room.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { etcdGauges, registerCalls } from "./etcd-metrics.ts";
 
@@ -67,6 +68,16 @@ const GAUGES: readonly GaugeRow[] = [
   ["whitewater_alarms", "Alarms that are active", ({ kv }) => kv.alarms().length],
   ["whitewater_http_requests", "HTTP requests under way", ({ requests }) => requests()],
   ["whitewater_disk_free_bytes", "Free space on the data disk", ({ disk }) => disk.freeBytes()],
+  [
+    "whitewater_restore_shortfall_bytes",
+    "By how much the volume must grow before the store could be restored over itself",
+    ({ room }) => diskShortfallBytes(room(), room().present),
+  ],
+  [
+    "whitewater_restore_exceeds_limits",
+    "1 if the quota or the memory limit is too low to restore the store over itself",
+    ({ room }) => Number(lackingLimits(room(), room().present).length > 0),
+  ],
 ];
 
 function countInactiveMembers({ raft }: MetricSources): number {

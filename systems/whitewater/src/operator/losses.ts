@@ -1,8 +1,8 @@
 /** What a restore or the deletion of volumes would cost. */
 import type { BackupContext, Loss } from "@coracle/backup";
-import { storeText } from "../archive/source.ts";
 import type { ClusterAnswer } from "../cli/text.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
+import { storeText } from "../store/mass-changes.ts";
 import { type MemberPod, memberPods, statusOf, waitingMember } from "./pods.ts";
 
 const dataLoss = (text: string): Loss[] => [{ kind: "data", text }];

@@ -26,7 +26,7 @@ export interface LeaseEvents {
   removed(id: bigint): void;
 }
 
-export interface Events extends LeaseEvents, AccountEvents {}
+export interface Events extends LeaseEvents, AccountEvents, stagedRestore.RestoreMemory {}
 
 type AccountResults = { readonly [N in keyof typeof accountCommands]: unknown };
 

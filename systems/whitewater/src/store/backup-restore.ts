@@ -12,6 +12,7 @@ import { many, one } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { type Message, message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
+import type { DeferredRows } from "./deferred-rows.ts";
 import { FIRST_REVISION, type Keyspace, NEVER_COMPACTED } from "./keyspace.ts";
 import { MAX_TTL } from "./leases.ts";
 import { type LeaseRow, leaseRow, type Totals, totals, type VersionRow, versionRow } from "./records.ts";
@@ -49,16 +50,26 @@ export const emptyMetadata: BackupMetadata = {
   roles: [],
 };
 
+/** The rows that a restore has received. Those in `deferred` follow those in `keys`. */
+export interface StagedRows {
+  readonly keys: Keyspace;
+  readonly deferred: DeferredRows;
+}
+
+const lastOf = ({ keys, deferred }: StagedRows): VersionRow | undefined => deferred.last ?? keys.history.last;
+
 /** Adds a part. If the part is out of order, it is refused before anything is taken from it. */
 export function* addBackupPart(
-  keys: Keyspace,
+  staged: StagedRows,
   metadata: BackupMetadata,
   body: Uint8Array,
+  mayLoad: boolean,
 ): Steps<{ readonly metadata: BackupMetadata; readonly rowCount: number }> {
   const part = backupPart.decode(body);
-  checkOrder(keys.history.last, part.versions);
+  checkOrder(lastOf(staged), part.versions);
   if (part.leases.some(({ id, ttl }) => id === 0n || ttl > MAX_TTL)) throw new Refused("malformed");
-  yield* loadAll(keys, part.versions);
+  if (mayLoad) yield* loadAll(staged.keys, part.versions);
+  else if (part.versions.length > 0) staged.deferred.add(body, part.versions);
   return {
     metadata: {
       totals: part.totals ?? metadata.totals,
@@ -95,18 +106,31 @@ export function* loadAll(keys: Keyspace, versions: readonly VersionRow[]): Steps
   }
 }
 
+/** Throws Refused unless the backup is complete, and a store could have its content. */
+export function checkBackup(
+  staged: StagedRows,
+  metadata: BackupMetadata,
+): Pick<Totals, "revision" | "compactRevision"> {
+  if (metadata.totals === undefined) throw new Refused("replacement-incomplete");
+  if (!hasRootUser(metadata)) throw new Refused("malformed");
+  const { revision, hasBeenCompacted } = metadata.totals;
+  const compactRevision = hasBeenCompacted ? metadata.totals.compactRevision : NEVER_COMPACTED;
+  if ((lastOf(staged)?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
+  return { revision, compactRevision };
+}
+
 /** Prepares `keys` to replace a store whose revision is `oldRevision`. Returns the keys of each lease. */
 export function* prepareRestoredKeys(
-  keys: Keyspace,
-  metadata: BackupMetadata,
+  { keys, deferred }: StagedRows,
+  { revision, compactRevision }: ReturnType<typeof checkBackup>,
   oldRevision: number,
 ): Steps<ReadonlyMap<bigint, Set<string>>> {
-  const { totals: backupTotals } = metadata;
-  if (backupTotals === undefined) throw new Refused("replacement-incomplete");
-  if (!hasRootUser(metadata)) throw new Refused("malformed");
-  const { revision, hasBeenCompacted } = backupTotals;
-  const compactRevision = hasBeenCompacted ? backupTotals.compactRevision : NEVER_COMPACTED;
-  if ((keys.history.last?.modRevision ?? 0) > revision || compactRevision > revision) throw new Refused("malformed");
+  for (const part of deferred.drain()) {
+    const { versions } = backupPart.decode(part);
+    // Parts from a snapshot are too short for `loadAll` to pause.
+    yield versions.length;
+    yield* loadAll(keys, versions);
+  }
   const minRevision = oldRevision === FIRST_REVISION ? NEVER_COMPACTED : oldRevision + 2;
   keys.revision = Math.max(revision, FIRST_REVISION, minRevision);
   keys.compactRevision = Math.max(compactRevision, minRevision);

@@ -14,7 +14,7 @@ import { type Draft, type Message, message } from "../proto/message.ts";
 const leaseRef = message("whitewater.LeaseMark", { id: id(1), renewals: int(2) });
 const leaseRefs = message("whitewater.LeaseMarks", { leases: many(1, () => leaseRef) });
 
-const restoreBegin = message("whitewater.ReplaceBegin", { id: text(1) });
+const restoreBegin = message("whitewater.ReplaceBegin", { id: text(1), label: text(2), isLocal: bool(3) });
 const restorePart = message("whitewater.ReplacePart", { id: text(1), number: int(2), body: bytes(3) });
 const restoreFinish = message("whitewater.ReplaceFinish", {
   id: text(1),

@@ -3,6 +3,7 @@
  * heap. They are counted instead of measured, because a measurement includes garbage, and so says little.
  */
 import { MAX_SHARED_BYTES } from "@coracle/base/slabs";
+import type { VersionRow } from "./records.ts";
 
 export interface Footprint {
   /** Bytes of the JavaScript heap. */
@@ -40,6 +41,29 @@ export const heapOfVersion = (valueBytes: number, lease: bigint): number =>
 /** Includes the unused end of a slab (a buffer shared by small values), which is half a value on average. */
 export const buffersOfValue = (valueBytes: number): number =>
   valueBytes > MAX_SHARED_BYTES ? valueBytes : valueBytes + ((valueBytes * valueBytes) >>> 17);
+
+/** What the quota counts for a revision, besides its key and its value. */
+export const QUOTA_BYTES_PER_VERSION = 64;
+
+export interface StoreSize extends Footprint {
+  /** As the quota counts it. */
+  readonly sizeBytes: number;
+}
+
+export const emptySize = () => ({ sizeBytes: 0, heapBytes: 0, bufferBytes: 0 });
+
+export const quotaBytesOf = ({ key, value }: VersionRow): number => key.length + value.length + QUOTA_BYTES_PER_VERSION;
+
+/** Adds what `Keyspace.load` would, without loading the row. */
+export function addRow(size: ReturnType<typeof emptySize>, row: VersionRow, isNewKey: boolean): void {
+  const { key, value, lease, createRevision, modRevision } = row;
+  size.sizeBytes += quotaBytesOf(row);
+  size.heapBytes += heapOfVersion(value.length, lease) + heapOfRevisions(createRevision, modRevision);
+  size.bufferBytes += buffersOfValue(value.length);
+  if (!isNewKey) return;
+  size.heapBytes += heapOfKey(key);
+  size.bufferBytes += BUCKET_BYTES;
+}
 
 export const NO_FOOTPRINT: Footprint = { heapBytes: 0, bufferBytes: 0 };
 

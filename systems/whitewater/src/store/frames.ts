@@ -6,7 +6,7 @@
 import { crc32 } from "node:zlib";
 import { accountFields } from "../accounts/snapshot-rows.ts";
 import { WhitewaterError } from "../errors.ts";
-import { int, many, one, text } from "../proto/fields.ts";
+import { bool, int, many, one, text } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { message } from "../proto/message.ts";
 import { leaseRow, totals, versionRow } from "./records.ts";
@@ -31,6 +31,8 @@ const stagedRestoreRow = message("whitewater.Replacement", {
   sum: int(3),
   rowCount: int(4),
   metadata: one(5, () => metadataRow),
+  label: text(6),
+  isLocal: bool(7),
 });
 const finishedRestoreRow = message("whitewater.Replaced", { id: text(1), revision: int(2), keys: int(3) });
 export const frame = message("whitewater.Frame", {

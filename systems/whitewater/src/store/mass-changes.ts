@@ -42,3 +42,6 @@ export class MassChanges {
     if (this.#changes.push(change) > MAX_CHANGES) this.#changes.shift();
   }
 }
+
+export const storeText = ({ keys, revision }: { readonly keys: number; readonly revision: number }): string =>
+  `${keysText(keys)} as of revision ${revision}`;

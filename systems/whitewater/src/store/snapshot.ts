@@ -8,14 +8,21 @@
 import { crc32 } from "node:zlib";
 import type { Accounts } from "../accounts/accounts.ts";
 import { type AccountRows, loadAccounts } from "../accounts/snapshot-rows.ts";
-import { loadAll } from "./backup-restore.ts";
+import { backupPart, loadAll } from "./backup-restore.ts";
+import { quotaBytesOf } from "./footprint.ts";
 import { type Frame, frame, framesOf, lengthPrefix, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";
-import { Keyspace } from "./keyspace.ts";
-import { type FinishedRestore, putAll, type StagedRestore } from "./staged-restore.ts";
+import type { VersionRow } from "./records.ts";
+import {
+  type FinishedRestore,
+  mayLoad,
+  noRows,
+  putAll,
+  type RestoreMemory,
+  type StagedRestore,
+} from "./staged-restore.ts";
 import { alarmKey, attachToLease, emptyState, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
-import type { KeyVersion } from "./version.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const KEYS_PER_FRAME = 64;
@@ -34,6 +41,7 @@ export interface CapturedState {
   readonly stagedRestore: StagedRestore | undefined;
   /** What that restore has received so far. */
   readonly stagedRows: readonly Block[];
+  readonly deferredParts: readonly Uint8Array[];
 }
 
 const captureAccounts = ({ isEnabled, revision, users, roles, isUntouched }: Accounts): AccountRows => ({
@@ -53,6 +61,7 @@ export function capture({ keys, leases, alarms, accounts, finishedRestore, stage
     finishedRestore,
     stagedRestore,
     stagedRows: stagedRestore?.keys.history.capture() ?? [],
+    deferredParts: stagedRestore?.deferred.capture() ?? [],
   };
 }
 
@@ -86,7 +95,7 @@ function* contents(index: number, captured: CapturedState): Generator<Buffer, vo
   if (captured.alarms.length > 0) yield frame.encode({ alarms: captured.alarms });
   yield* accountsOf(captured.accounts);
   for (const visible of visibleVersions(captured))
-    for (const versions of grouped(visible)) yield frame.encode({ versions });
+    for (const versions of grouped(visible, sizeOf)) yield frame.encode({ versions });
   if (captured.finishedRestore !== undefined) yield frame.encode({ finishedRestore: captured.finishedRestore });
   yield* stagedRestoreFrames(captured);
 }
@@ -105,47 +114,62 @@ export function* visibleVersions({ blocks, revision, compactRevision }: Captured
 }
 
 /** The last block may by now contain rows that were added after the copied index. They are left out. */
-function* stagedRestoreFrames({ stagedRestore, stagedRows }: CapturedState): Generator<Buffer, void, void> {
+function* stagedRestoreFrames({
+  stagedRestore,
+  stagedRows,
+  deferredParts,
+}: CapturedState): Generator<Buffer, void, void> {
   if (stagedRestore === undefined) return;
-  const { id, parts, sum, rowCount, metadata } = stagedRestore;
-  yield frame.encode({ stagedRestore: { id, parts, sum, rowCount, metadata } });
+  const { rowCount, metadata } = stagedRestore;
+  yield frame.encode({ stagedRestore });
   let rowsLeft = rowCount;
   for (const block of stagedRows) {
     const capturedRows = block.slice(0, rowsLeft);
     rowsLeft -= capturedRows.length;
-    for (const group of grouped(capturedRows))
+    for (const group of grouped(capturedRows, sizeOf))
       yield frame.encode(
         metadata === undefined
           ? { stagedRows: group.map(({ key, value }) => ({ key, value })) }
           : { stagedVersions: group },
       );
   }
+  for (const part of deferredParts)
+    for (const stagedVersions of grouped(backupPart.decode(part).versions, quotaBytesOf))
+      yield frame.encode({ stagedVersions });
 }
 
+const sizeOf = ({ sizeBytes }: Block[number]): number => sizeBytes;
+
 /** Groups versions for one frame: at most 64, and at most a chunk's bytes, unless a single value is larger. */
-function* grouped(versions: readonly KeyVersion[]): Generator<KeyVersion[], void, void> {
-  let group: KeyVersion[] = [];
+function* grouped<T extends VersionRow>(
+  versions: readonly T[],
+  bytesOf: (version: T) => number,
+): Generator<T[], void, void> {
+  let group: T[] = [];
   let size = 0;
   for (const version of versions) {
-    if (group.length === KEYS_PER_FRAME || (group.length > 0 && size + version.sizeBytes > CHUNK_BYTES)) {
+    if (group.length === KEYS_PER_FRAME || (group.length > 0 && size + bytesOf(version) > CHUNK_BYTES)) {
       yield group;
       [group, size] = [[], 0];
     }
     group.push(version);
-    size += version.sizeBytes;
+    size += bytesOf(version);
   }
   if (group.length > 0) yield group;
 }
 
 /** Reads the state from `chunks`, which may be split anywhere. Throws WhitewaterError `bad-snapshot`. */
-export async function read(chunks: AsyncIterable<Uint8Array>): Promise<{ state: State; index: number }> {
+export async function read(
+  chunks: AsyncIterable<Uint8Array>,
+  hasRoom: RestoreMemory["hasRoom"] = () => true,
+): Promise<{ state: State; index: number }> {
   const state = emptyState();
   let index = 0;
   for await (const part of framesOf(chunks)) {
     index = part.totals?.index ?? index;
     load(state, part);
     loadAccounts(state.accounts, part);
-    for (const _ of loadStagedRestore(state, part)); // Runs the generator to its end.
+    for (const _ of loadStagedRestore(state, part, hasRoom)); // Runs the generator to its end.
   }
   return { state, index };
 }
@@ -160,11 +184,13 @@ function load({ keys, leases, alarms }: State, part: Frame): void {
   for (const row of part.versions) attachToLease({ leases }, keys.load(row));
 }
 
-function* loadStagedRestore(state: State, part: Frame): Steps<void> {
+function* loadStagedRestore(state: State, part: Frame, hasRoom: RestoreMemory["hasRoom"]): Steps<void> {
   const { finishedRestore, stagedRestore, stagedRows, stagedVersions } = part;
   if (finishedRestore !== undefined) state.finishedRestore = finishedRestore;
-  if (stagedRestore !== undefined) state.stagedRestore = { ...stagedRestore, keys: new Keyspace() };
+  if (stagedRestore !== undefined) state.stagedRestore = { ...stagedRestore, ...noRows() };
   if (state.stagedRestore === undefined) return;
   yield* putAll(state.stagedRestore.keys, stagedRows);
-  yield* loadAll(state.stagedRestore.keys, stagedVersions);
+  if (stagedVersions.length === 0) return;
+  if (mayLoad(state, state.stagedRestore, hasRoom)) yield* loadAll(state.stagedRestore.keys, stagedVersions);
+  else state.stagedRestore.deferred.add(backupPart.encode({ versions: stagedVersions }), stagedVersions);
 }

@@ -1,6 +1,6 @@
 /** The whole replicated state: keys, leases, alarms and users. Only the functions in `apply` may change it. */
 import { Accounts } from "../accounts/accounts.ts";
-import { type Footprint, LEASE_BYTES } from "./footprint.ts";
+import { type Footprint, LEASE_BYTES, plus } from "./footprint.ts";
 import { Keyspace } from "./keyspace.ts";
 import { Leases } from "./leases.ts";
 import type { Alarm } from "./results.ts";
@@ -51,6 +51,15 @@ export const footprintOf = ({ keys, leases }: State): Footprint => ({
   heapBytes: keys.heapBytes + leases.size * LEASE_BYTES,
   bufferBytes: keys.bufferBytes,
 });
+
+/** A store's `footprint`, and what its staged restore takes now. */
+export function footprintWithRestore({
+  footprint,
+  stagedRestore,
+}: { footprint: Footprint } & Pick<State, "stagedRestore">): Footprint {
+  if (stagedRestore === undefined) return footprint;
+  return plus(plus(footprint, stagedRestore.keys), { heapBytes: 0, bufferBytes: stagedRestore.deferred.encodedBytes });
+}
 
 /** Deletes a key within the open transaction. */
 export function removeKey(state: State, version: KeyVersion): void {

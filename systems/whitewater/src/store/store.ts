@@ -16,9 +16,10 @@ import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import { type CapturedState, capture, read, write } from "./snapshot.ts";
-import { emptyState, footprintOf, type State } from "./state.ts";
+import type { StagedRestore } from "./staged-restore.ts";
+import { emptyState, footprintOf, footprintWithRestore, type State } from "./state.ts";
 import { runInSlices, STEP_KEYS, type Steps } from "./steps.ts";
-import type { Store, StoreListener } from "./types.ts";
+import type { LocalBackup, Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
 
@@ -30,6 +31,8 @@ export interface StoreOptions {
    * reads wait for the snapshot. Default: it is.
    */
   readonly fitsTwice?: (footprint: Footprint) => boolean;
+  /** Whether a restore may load more of its backup beside the present keys; see `deferred-rows.ts`. Default: it may. */
+  readonly hasRoomToStage?: (footprint: Footprint) => boolean;
 }
 
 export const createStore = (options: StoreOptions = {}): Store => new ReplicatedStore(options);
@@ -46,6 +49,14 @@ class ReplicatedStore implements Store {
     signedIn: (user, token) => this.#notifyAccountListeners((listener) => listener.signedIn(user, token)),
     signedOut: (user) => this.#notifyAccountListeners((listener) => listener.signedOut(user)),
     permissionsChanged: () => this.#notifyAccountListeners((listener) => listener.permissionsChanged()),
+    hasRoom: (footprint) => this.#options.hasRoomToStage?.(footprint) ?? true,
+    evictKeys: () =>
+      this.#evictKeys(
+        new Promise<void>((resolve) => {
+          this.#endLoading = resolve;
+        }),
+      ),
+    retire: (keys) => this.#retire(keys),
   };
   readonly #reclaimer = new Reclaimer(() => this.#state);
   readonly #countTurn = () => void this.#applyTurns++;
@@ -54,8 +65,10 @@ class ReplicatedStore implements Store {
   #applied = 0;
   /** Set while entries are being applied over several turns of the event loop. */
   #applying: Promise<unknown> | undefined;
-  /** Set while a snapshot is being loaded after the old keys were freed to make room for it. */
+  /** Set while a snapshot or a backup is being loaded after the old keys were freed to make room for it. */
   #loading: Promise<unknown> | undefined;
+  #endLoading = (): void => {};
+  #evictions = 0;
   /** The total memory that replaced keyspaces ever held. It counts towards `freed`. */
   #retiredFootprint = NO_FOOTPRINT;
 
@@ -124,6 +137,10 @@ class ReplicatedStore implements Store {
     return this.#state.finishedRestore !== undefined;
   }
 
+  get lastRestoreId(): string | undefined {
+    return this.#state.finishedRestore?.id;
+  }
+
   get accounts(): State["accounts"] {
     return this.#state.accounts;
   }
@@ -143,12 +160,22 @@ class ReplicatedStore implements Store {
   }
 
   snapshot(): ReturnType<Store["snapshot"]> {
-    return { index: this.#applied, chunks: write(this.#applied, capture(this.#loadedState)) };
+    const chunks = write(this.#applied, capture(this.#loadedState));
+    return { index: this.#applied, chunks: this.#untilEviction(chunks, this.#evictions) };
+  }
+
+  stageLocally(begun: StagedRestore, content: LocalBackup): StagedRestore | undefined {
+    if (this.#state.stagedRestore !== begun) return undefined;
+    this.#state.stagedRestore = { ...begun, ...content };
+    return this.#state.stagedRestore;
   }
 
   async restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const loading = read(chunks);
-    if (this.#options.fitsTwice?.(this.footprint) === false) this.#makeRoomFor(loading);
+    const loading = read(chunks, this.#events.hasRoom);
+    if (this.#options.fitsTwice?.(footprintWithRestore(this)) === false) {
+      this.#state = { ...this.#state, stagedRestore: undefined };
+      this.#evictKeys(loading);
+    }
     const { state } = await loading;
     this.#retire(this.#state.keys);
     this.#state = state;
@@ -236,13 +263,22 @@ class ReplicatedStore implements Store {
     return this.#state;
   }
 
-  /** Frees all keys before a snapshot is loaded. Keeps the revision numbers, because responses report them. */
-  #makeRoomFor(loading: Promise<unknown>): void {
+  /** Frees all keys until `loading` ends. Keeps the revision numbers, because responses report them. */
+  #evictKeys(loading: Promise<unknown>): void {
     const { keys } = this.#state;
     const empty = Object.assign(new Keyspace(), { revision: keys.revision, compactRevision: keys.compactRevision });
     this.#retire(keys);
-    this.#state = { ...this.#state, keys: empty, stagedRestore: undefined };
+    this.#state.keys = empty;
     this.#loading = loading;
+    this.#evictions++;
+  }
+
+  /** A snapshot that is being written would keep evicted keys in memory. Raft writes another one later. */
+  async *#untilEviction(chunks: AsyncIterable<Uint8Array>, evictions: number): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      yield chunk;
+      if (this.#evictions !== evictions) throw new Refused("loading");
+    }
   }
 
   #retire(keys: Keyspace): void {
@@ -266,23 +302,24 @@ class ReplicatedStore implements Store {
       changed = [];
       if (reported.length > 0) this.#notify((listener) => listener.changed(reported));
     };
-    let { keys } = this.#state;
-    const oldCompactRevision = keys.compactRevision;
-    const allowance = new RowAllowance(keys.liveKeys);
+    // No variable here refers to the keys, or they could not be evicted.
+    const oldCompactRevision = this.compactRevision;
+    const allowance = new RowAllowance(this.liveKeys);
     for (const { index, command } of entries) {
-      const keysBefore = keys.liveKeys;
+      const keysBefore = this.liveKeys;
+      const restoreBefore = this.#state.finishedRestore;
       // Raft's own entries, such as a new leader's first, have no command.
       const outcome = command.length === 0 ? undefined : applyCommand(this.#state, command, this.#events, allowance);
       // Tell listeners of every visible revision before other work gets a turn.
       if (isSteps(outcome)) notifyChanged();
       results.push(isSteps(outcome) ? yield* outcome : outcome);
       // Report a restore before any later change, which would move its watches past the restore.
-      if (this.#state.keys !== keys) {
-        this.#retire(keys);
-        keys = this.#state.keys;
-        this.massChanges.noteRestore(index, keysBefore, keys.liveKeys);
+      if (this.#state.finishedRestore !== restoreBefore) {
+        this.#loading = undefined;
+        this.#endLoading();
+        this.massChanges.noteRestore(index, keysBefore, this.liveKeys);
         this.#notify((listener) => listener.restored(true));
-      } else if (keys.liveKeys < keysBefore) this.massChanges.noteDeletion(index, command, keysBefore, keys.liveKeys);
+      } else if (this.liveKeys < keysBefore) this.massChanges.noteDeletion(index, command, keysBefore, this.liveKeys);
       const committed = this.#state.keys.commit();
       if (committed.length <= STEP_KEYS) for (const version of committed) changed.push(version);
       else {

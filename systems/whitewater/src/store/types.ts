@@ -20,6 +20,8 @@ export interface StoreListener extends LeaseEvents {
   restored(isBackup?: boolean): void;
 }
 
+export type LocalBackup = Pick<StagedRestore, "keys" | "rowCount" | "metadata">;
+
 /**
  * Reads use this member's state at the moment when they begin. They return promises if they take long. They throw or
  * reject with Refused.
@@ -38,7 +40,7 @@ export interface Store extends StateMachine {
   readonly freed: Footprint;
   /** Whether compacted revisions are still being freed. */
   readonly isReclaiming: boolean;
-  /** Whether the keys were freed to make room for a snapshot. Reads wait meanwhile, and there is no `history`. */
+  /** Whether the keys were freed to make room for a snapshot or a backup. Reads wait meanwhile, and there is no `history`. */
   readonly isLoading: boolean;
   /** An upper bound for the keys that a read of this range looks at. */
   maxKeysIn(key: string, rangeEnd: string): number;
@@ -50,6 +52,9 @@ export interface Store extends StateMachine {
   readonly stagedRestore: StagedRestore | undefined;
   /** Whether a restore has ever replaced its content. */
   readonly isRestored: boolean;
+  readonly lastRestoreId: string | undefined;
+  /** Gives a restore with `isLocal` its content. Returns the new `stagedRestore`; undefined if `begun` is no longer that. */
+  stageLocally(begun: StagedRestore, content: LocalBackup): StagedRestore | undefined;
   readonly massChanges: Pick<MassChanges, "between">;
   /** A snapshot of only what readers can see. */
   backup(): AsyncIterable<Uint8Array>;

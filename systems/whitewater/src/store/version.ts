@@ -3,6 +3,7 @@
  * property of this class costs eight bytes for each revision that is kept (`footprint.ts`).
  */
 import type { KeyValue } from "../proto/kv.ts";
+import { QUOTA_BYTES_PER_VERSION } from "./footprint.ts";
 
 /**
  * Invariants: once readers can see a revision, only the location of its value, `previous` and `supersededAt` may change;
@@ -78,7 +79,7 @@ export class KeyVersion implements KeyValue {
 
   /** Bytes that count towards the quota. */
   get sizeBytes(): number {
-    return this.key.length + this.length + 64;
+    return this.key.length + this.length + QUOTA_BYTES_PER_VERSION;
   }
 }
 

@@ -9,9 +9,9 @@ import { hasRootUser } from "../accounts/snapshot-rows.ts";
 import { WhitewaterError } from "../errors.ts";
 import { alarmMember } from "../proto/maintenance.ts";
 import { Refused } from "../refused.ts";
-import { checkOrder } from "../store/backup-restore.ts";
-import { type Frame, framesOf, lengthPrefix } from "../store/frames.ts";
-import { leaseRow, type VersionRow, versionRow } from "../store/records.ts";
+import { checkOrder } from "./backup-restore.ts";
+import { type Frame, framesOf, lengthPrefix } from "./frames.ts";
+import { leaseRow, type VersionRow, versionRow } from "./records.ts";
 
 const unusable = (why: string): WhitewaterError =>
   new WhitewaterError("bad-snapshot", `A restore would refuse this snapshot: ${why}.`);

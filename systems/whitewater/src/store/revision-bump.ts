@@ -9,7 +9,7 @@
  */
 import { WhitewaterError } from "../errors.ts";
 import type { Draft } from "../proto/message.ts";
-import type { Totals } from "../store/records.ts";
+import type { Totals } from "./records.ts";
 
 export type RevisionBump = number | "auto";
 
@@ -18,7 +18,7 @@ const MAX_REVISION = Number.MAX_SAFE_INTEGER - 1e14;
 /** For a clock that is behind the backup's revision, because it is wrong or was so at an earlier restore. */
 const FALLBACK_BUMP = 1e9;
 
-export function bumpedTotals(totals: Draft<Totals>, bump: RevisionBump, nowMs: number): Draft<Totals> {
+export function bumpedTotals<T extends Draft<Totals>>(totals: T, bump: RevisionBump, nowMs: number): T {
   const { revision: before = 1 } = totals;
   // A watch that is up to date waits for the next revision, so that one must be compacted too.
   const automatic = nowMs * 1000 >= before + 2 ? nowMs * 1000 : before + FALLBACK_BUMP;

@@ -5,14 +5,20 @@ import { messageOf, systemCode } from "../errors.ts";
 import { keysText } from "../store/mass-changes.ts";
 import { createStore } from "../store/store.ts";
 import type { Store } from "../store/types.ts";
-import { BASE_FILE } from "./source.ts";
 
+/** The only file of a base backup. */
+export const BASE_FILE = "snapshot";
 /** Their results are all in memory at once. */
 const ENTRIES_AT_ONCE = 2048;
 
-/** Takes as much memory as the store took in a member. */
-export async function replay({ signal, log }: RecoveryContext, history: ShardHistory): Promise<Store> {
-  const store = createStore();
+type History = Pick<ShardHistory, "base" | "read" | "entries">;
+
+/** Fills the empty `store`, which takes as much memory as it took in a member. */
+export async function replay(
+  { signal, log }: Omit<RecoveryContext, "scratch">,
+  history: History,
+  store = createStore(),
+): Promise<Store> {
   await loadBase(store, history);
   log(`loaded the base backup: ${keysText(store.liveKeys)}`);
   for await (const batch of history.entries()) {
@@ -27,7 +33,7 @@ export async function replay({ signal, log }: RecoveryContext, history: ShardHis
 }
 
 /** The store stops reading at the last frame, but the archive checks the object only at its very end. */
-async function loadBase(store: Store, history: ShardHistory): Promise<void> {
+async function loadBase(store: Store, history: History): Promise<void> {
   const chunks = history.read(BASE_FILE)[Symbol.asyncIterator]();
   const keptOpen: Chunks = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
   try {

@@ -1,0 +1,79 @@
+/** A member's part when a store without data installs a backup from the agent; see `Installer` of `@coracle/backup`. */
+import type {
+  CommitOrder,
+  Installer,
+  InstallerState,
+  InstallJob,
+  RemoteHistory,
+  StageContext,
+  StagedCopy,
+} from "@coracle/backup/member";
+import { memoryLimits, storeOptionsOf } from "../kv/memory.ts";
+import type { Room } from "../kv/restore-room.ts";
+import { FIRST_REVISION } from "../store/keyspace.ts";
+import { createStore } from "../store/store.ts";
+import { LocalRestore, type LocalRestoreParts } from "./commit.ts";
+
+/** Most members never need this code, and pods start often. */
+const copyModule = () => import("./copy.ts");
+
+export interface InstallerParts extends LocalRestoreParts {
+  readonly signal: AbortSignal;
+  room(): Room;
+  /** Why it serves no clients. */
+  whyClosed(): string | undefined;
+  /** Whether its witness knows of data that it lacks. */
+  hasLostData(): boolean;
+  awaitsBackup(): boolean;
+}
+
+export class MemberInstaller implements Installer {
+  readonly restore: LocalRestore;
+  readonly #parts: InstallerParts;
+  #committing: Promise<void> | undefined;
+  #failure: unknown;
+
+  constructor(parts: InstallerParts) {
+    this.#parts = parts;
+    this.restore = new LocalRestore(parts);
+  }
+
+  state(job: InstallJob | undefined): InstallerState {
+    const { raft, store, whyClosed, hasLostData, awaitsBackup } = this.#parts;
+    const reason = whyClosed();
+    const isEmpty = store.revision === FIRST_REVISION;
+    const hasInstalled = job !== undefined && store.lastRestoreId === job.id;
+    if (hasInstalled && reason === undefined) return { kind: "installed" };
+    // With a loss, these are old disks from after that job.
+    if (!isEmpty && (!hasInstalled || hasLostData())) return { kind: "occupied", reason: "has data" };
+    if (raft.status().isRecovering) return { kind: "starting", reason: "has not caught up with a leader" };
+    if (reason === undefined) return { kind: "occupied", reason: "serves clients" };
+    if (isEmpty && (hasLostData() || awaitsBackup())) return { kind: "waiting" };
+    return { kind: "starting", reason: `does not serve yet: ${reason}` };
+  }
+
+  async freeBytes(): Promise<number> {
+    return this.#parts.room().diskBytes;
+  }
+
+  async stage(context: StageContext, history: RemoteHistory): Promise<StagedCopy> {
+    const { stageCopy } = await copyModule();
+    return stageCopy(context, history, createStore(storeOptionsOf(memoryLimits(this.#parts.room().memory))));
+  }
+
+  /** Loading may take longer than the agent waits for an answer. So a failure is reported to the next call. */
+  async commit({ job, dir }: CommitOrder): Promise<void> {
+    const { loadCopy } = await copyModule();
+    const failure = this.#failure;
+    this.#failure = undefined;
+    this.#committing ??= this.restore
+      .advance(job.id, (beganAtMs) => loadCopy(dir, beganAtMs, this.#parts.signal))
+      .catch((error: unknown) => {
+        this.#failure = error;
+      })
+      .finally(() => {
+        this.#committing = undefined;
+      });
+    if (failure) throw failure;
+  }
+}
