@@ -1,5 +1,6 @@
 /**
- * Writes a generation's changes within one transaction of LMDB, in key order, since neighbouring keys share pages.
+ * Writes a generation's changes within one transaction of LMDB, in key order, since neighbouring keys share pages. The
+ * new entries of the expiry index follow in their own order.
  *
  * LMDB inserts each changed ("dirty") page into a sorted array, mostly at its front. So a transaction's time grows with
  * the square of its pages. A nested transaction has an array of its own, which is merged in one pass. Therefore many
@@ -8,6 +9,7 @@
  * At 131,071 dirty pages, LMDB spills some to the disk. But a nested transaction can't spill those of the outer one,
  * and would fail. So steps are nested only while an upper estimate of the dirty pages stays well below that.
  */
+import type { ExpiringKey } from "./layer.ts";
 import type { LmdbFile, TableIndex } from "./lmdb-file.ts";
 import type { LmdbTable, LmdbTables } from "./lmdb-table.ts";
 import type { TableChanges } from "./lmdb-writer.ts";
@@ -42,24 +44,35 @@ export function applyChanges(
     const { data, expiries } = lmdb.tables[index as TableIndex];
     const dirty = new DirtyPages(treePagesOf([data, expiries]));
     const sorted = newestRows(rows);
-    const step = (): void => applyStep(table, sorted, dirty);
-    for (let done = 0; done < count; done += STEP_ROWS) {
+    const expiring: ExpiringKey[] = [];
+    const run = (step: () => void): void => {
       if (areMany && earlierPages + dirty.estimate < maxNestedPages) lmdb.nest(step);
       else step();
       dirty.addGrowth(treePagesOf([data, expiries]));
-    }
+    };
+    for (let done = 0; done < count; done += STEP_ROWS) run(() => applyStep(table, sorted, dirty, expiring));
+    expiring.sort((a, b) => a.expiresAt - b.expiresAt);
+    for (let done = 0; done < expiring.length; done += STEP_ROWS)
+      run(() => indexStep(table, expiring.slice(done, done + STEP_ROWS), dirty));
     earlierPages += dirty.estimate;
   }
 }
 
-function applyStep(table: LmdbTable, sorted: Iterator<ChangedRow>, dirty: DirtyPages): void {
+function applyStep(table: LmdbTable, sorted: Iterator<ChangedRow>, dirty: DirtyPages, expiring: ExpiringKey[]): void {
   for (let left = STEP_ROWS; left > 0; left--) {
     const row: ChangedRow | undefined = sorted.next().value;
     if (!row) return;
-    dirty.addChange(row, table.expiring > 0);
-    if (row.stored) table.put(row.key, row.stored);
-    else table.remove(row.key);
+    const indexedBefore = table.expiring;
+    if (!row.stored) table.remove(row.key);
+    const expiresAt = row.stored && table.putUnindexed(row.key, row.stored);
+    if (expiresAt !== undefined) expiring.push({ key: row.key, expiresAt });
+    dirty.addChange(row, table.expiring < indexedBefore);
   }
+}
+
+function indexStep(table: LmdbTable, entries: readonly ExpiringKey[], dirty: DirtyPages): void {
+  for (const { key, expiresAt } of entries) table.index(key, expiresAt);
+  dirty.addIndexEntries(entries.length);
 }
 
 /** Of a table and its expiry index: all old branches, the old leaves that changes may have touched, and new pages. */
@@ -78,9 +91,13 @@ class DirtyPages {
     return this.#first.branches + Math.min(this.#first.leaves, this.#touchedLeaves) + this.#newPages;
   }
 
-  addChange({ key, stored }: ChangedRow, hasExpiries: boolean): void {
-    this.#touchedLeaves += (stored ? 1 : REMOVAL_LEAVES) + (hasExpiries ? REMOVAL_LEAVES + 1 : 0);
+  addChange({ key, stored }: ChangedRow, wasIndexed: boolean): void {
+    this.#touchedLeaves += (stored ? 1 : REMOVAL_LEAVES) + (wasIndexed ? REMOVAL_LEAVES : 0);
     if (stored && key.length + stored.length > INLINE_ROW_BYTES) this.#newPages++;
+  }
+
+  addIndexEntries(count: number): void {
+    this.#touchedLeaves += count;
   }
 
   addGrowth(now: TreePages): void {

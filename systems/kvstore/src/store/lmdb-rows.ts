@@ -51,7 +51,8 @@ export interface RowTable {
   rows(query: RangeQuery, transaction?: ReadTransaction): Iterable<Row>;
   /** Entries of the expiry index. They have no checksum, so each suspect one is compared with its row: by default, all. */
   expiring(query: RangeQuery, view?: View, isSuspect?: (key: Buffer) => boolean): Iterable<ExpiringKey>;
-  put(key: Uint8Array, stored: Uint8Array): void;
+  /** Calls `beforeReplace` first, unless the key is known to be new. */
+  put(key: Uint8Array, stored: Uint8Array, beforeReplace?: (key: Uint8Array) => void): void;
   /** Brings about the first `count` rows into the page cache, before they are removed. */
   cacheFirst(count: number): void;
 }
@@ -155,12 +156,13 @@ const PUTS_PER_APPEND_ATTEMPT = 64;
  */
 function putterOf(table: Table): RowTable["put"] {
   let putsUntilAttempt = 0;
-  return (key, stored) => {
+  return (key, stored, beforeReplace) => {
     const row = withChecksum(key, stored);
     if (putsUntilAttempt > 0) putsUntilAttempt--;
     // lmdb's types omit the result.
     else if ((table.putSync(key as Buffer, row, APPEND) as unknown) === true) return;
     else putsUntilAttempt = PUTS_PER_APPEND_ATTEMPT;
+    beforeReplace?.(key);
     table.putSync(key as Buffer, row);
   };
 }

@@ -92,13 +92,20 @@ export class LmdbTable implements LowerLayer {
   }
 
   put(key: Uint8Array, stored: Buffer): void {
+    const expiresAt = this.putUnindexed(key, stored);
+    if (expiresAt !== undefined) this.index(key, expiresAt);
+  }
+
+  /** If this returns a time, call `index` with it in the same transaction, and before the key changes again. */
+  putUnindexed(key: Uint8Array, stored: Buffer): number | undefined {
     this.#cache.drop(key);
     this.#scans.drop(key);
-    this.#unindex(key);
-    this.#content.put(key, stored);
+    this.#content.put(key, stored, this.#unindex);
     this.onChange?.(this.#content.data, key);
-    const expiresAt = firstExpiryIn(stored);
-    if (expiresAt === undefined) return;
+    return firstExpiryIn(stored);
+  }
+
+  index(key: Uint8Array, expiresAt: number): void {
     const entry = indexKey(expiresAt, key);
     this.#content.expiries.putSync(entry, EMPTY);
     this.onChange?.(this.#content.expiries, entry);
@@ -161,14 +168,14 @@ export class LmdbTable implements LowerLayer {
     this.#use = this.#lmdb.use;
   }
 
-  #unindex(key: Uint8Array): void {
+  readonly #unindex = (key: Uint8Array): void => {
     if (this.#expiring === 0) return;
     const old = this.#content.getHeader(key);
     const expiresAt = old && firstExpiryIn(old);
     if (expiresAt === undefined) return;
     this.#removeFrom(this.#content.expiries, indexKey(expiresAt, key));
     this.#expiring--;
-  }
+  };
 
   #removeFrom(table: Table, key: Uint8Array): void {
     table.removeSync(key as Buffer);

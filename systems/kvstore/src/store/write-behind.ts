@@ -308,7 +308,10 @@ export class WriteBehind {
 
   get #maxTransactionChanges(): number {
     const hasExpiries = this.#layers.some(({ lmdb }) => lmdb.expiring > 0);
-    return maxTransactionChanges(this.#layers[0].lmdb.use, hasExpiries, MEMORY_LIMIT_BYTES, this.#sealed.length);
+    // A restore appends its rows, which reads no cold pages. So it gets the size for a long queue.
+    const { staged } = this.#writtenRestoreState;
+    const pending = staged && !staged.isSuspended ? Number.POSITIVE_INFINITY : this.#sealed.length;
+    return maxTransactionChanges(this.#layers[0].lmdb.use, hasExpiries, MEMORY_LIMIT_BYTES, pending);
   }
 
   get #isTransactionFull(): boolean {
