@@ -70,6 +70,12 @@ export const crashedKvstore = (lastFeature?: FeatureName): Pick<Sample, "write" 
   },
 });
 
+/** Leaves a resumable restore unfinished. Its key must stay hidden. */
+async function beginUpload(send: Send): Promise<void> {
+  const [id] = (await send("REPLACEMENT", "RESUME")) as [string];
+  await send("REPLACEMENT", "PART", id, "0/mark", "counter", "", "unfinished");
+}
+
 /** A store whose data was replaced by a backup, and which was stopped in order. */
 export const restoredKvstore = (lastFeature?: FeatureName): Pick<Sample, "write" | "read"> => ({
   async write(site) {
@@ -79,6 +85,7 @@ export const restoredKvstore = (lastFeature?: FeatureName): Pick<Sample, "write"
     await store.send("SET", "replaced", "by the restore");
     await store.run("restore", "backups", "--replace");
     await change(store.send);
+    if (site.isSince("0.4.0")) await beginUpload(store.send);
     await store.stop();
     await rm(site.path("backups"), { recursive: true });
   },
