@@ -37,6 +37,7 @@ import {
 const ORDER_FLAGS = 0x7e;
 /** What a row costs beside its bytes. */
 const ROW_COST_BYTES = 128;
+const MAX_RUN_BYTES = 64 * 1024;
 
 export interface WalkOptions {
   /** For messages. */
@@ -62,9 +63,11 @@ export class TreeWalk {
   readonly #file: DataFile;
   readonly #options: WalkOptions;
   readonly #compare: KeyOrder;
-  /** One for each level of the tree, and number 0 for large values. */
+  /** One for each level of the tree, number 0 for large values, and the last for runs. */
   readonly #buffers: Buffer[] = [];
   readonly #row = new PageRow();
+  /** Adjacent leaves that were read together, in this slice. */
+  #run: { readonly first: number; readonly end: number; readonly bytes: Buffer } | undefined;
   #nextKey: Buffer | undefined;
   #budgetBytes = 0;
   #rootTransaction = 0;
@@ -88,6 +91,7 @@ export class TreeWalk {
       throw this.#file.damaged(`the record of ${this.#options.label} is malformed`);
     this.#budgetBytes = budgetBytes;
     this.#rootTransaction = 0;
+    this.#run = undefined;
     return depth === 0 || this.#visit(version, root, depth, {});
   }
 
@@ -109,16 +113,34 @@ export class TreeWalk {
     return isLeaf ? this.#visitRows(version, page) : this.#visitChildren(version, page, level, range);
   }
 
-  #visitChildren(version: Version, { bytes, count }: Page, level: number, range: KeyRange): boolean {
+  #visitChildren(version: Version, page: Page, level: number, range: KeyRange): boolean {
+    const { bytes, count } = page;
     let index = 0;
     while (index + 1 < count && this.#compareWithNext(bytes, index + 1) <= 0) index++;
     for (let low = index === 0 ? range.low : keyOf(bytes, nodeAt(bytes, index)); index < count; index++) {
       const high = index + 1 < count ? keyOf(bytes, nodeAt(bytes, index + 1)) : range.high;
+      if (level === 2) this.#readRun(version, page, index);
       if (!this.#visit(version, childOf(bytes, nodeAt(bytes, index)), level - 1, { low, high })) return false;
       low = high;
     }
     this.counts.branchPages++;
     return true;
+  }
+
+  /** After a copy, a compaction or a large commit, leaves follow each other, and one system call can read many. */
+  #readRun({ pageBytes, lastPage }: Version, { bytes, count }: Page, index: number): void {
+    const first = childOf(bytes, nodeAt(bytes, index));
+    if (this.#runWith(first)) return;
+    const maxPages = Math.min(count - index, MAX_RUN_BYTES / pageBytes, lastPage + 1 - first);
+    let pages = 1;
+    while (pages < maxPages && childOf(bytes, nodeAt(bytes, index + pages)) === first + pages) pages++;
+    if (pages === 1) return;
+    const target = this.#buffer(MAX_DEPTH + 1, MAX_RUN_BYTES).subarray(0, pages * pageBytes);
+    this.#run = { first, end: first + pages, bytes: this.#file.read(target, first * pageBytes) };
+  }
+
+  #runWith(page: number) {
+    return this.#run && page >= this.#run.first && page < this.#run.end ? this.#run : undefined;
   }
 
   #visitRows(version: Version, page: Page): boolean {
@@ -174,7 +196,9 @@ export class TreeWalk {
 
   #read({ lastPage, pageBytes }: Version, number: number, target: Buffer, kind: keyof typeof PAGE_FLAGS): Buffer {
     if (number < META_PAGES || number > lastPage) this.#fail(number, "does not exist");
-    this.#file.read(target, number * pageBytes);
+    const run = this.#runWith(number);
+    if (run) run.bytes.copy(target, 0, (number - run.first) * pageBytes);
+    else this.#file.read(target, number * pageBytes);
     if (int64At(target, PAGE.number) !== number || target.readUInt16LE(PAGE.flags) !== PAGE_FLAGS[kind])
       this.#fail(number, "has a wrong header");
     return target;
