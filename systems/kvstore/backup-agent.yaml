@@ -88,6 +88,9 @@ spec:
               value: /auth/password
             - name: KVSTORE_TLS_DIR
               value: /tls
+            # Members without data take a backup only from who knows their secret, and get it only if they know it too.
+            - name: MEMBERS_SECRET_FILE
+              value: /members/secret
           livenessProbe:
             httpGet:
               path: /healthz/live
@@ -122,8 +125,11 @@ spec:
             - name: tls
               mountPath: /tls
               readOnly: true
+            - name: members
+              mountPath: /members
+              readOnly: true
       volumes:
-        # Only used by restores and verification, which need about three times the size of a base backup.
+        # Only used by verification and by restores into a running store, which need about three times the size of a base backup.
         - name: scratch
           emptyDir: {}
         - name: auth
@@ -133,6 +139,10 @@ spec:
         - name: tls
           secret:
             secretName: kvstore-tls
+            optional: true
+        - name: members
+          secret:
+            secretName: kvstore-members
             optional: true
 ---
 apiVersion: networking.k8s.io/v1

@@ -5,7 +5,7 @@
 {{ include "common.backupAgent" (dict "root" . "command" "kvstore" "repository" "coracle/kvstore"
   "env" (include "kvstore.agentEnv" .)
   "volumeMounts" (include "kvstore.agentMounts" .)
-  "volumes" (print (include "kvstore.authVolume" .) "\n" (include "kvstore.tlsVolume" .))
+  "volumes" (print (include "kvstore.authVolume" .) "\n" (include "kvstore.tlsVolume" .) "\n" (include "kvstore.membersVolume" .))
   "rules" (include "kvstore.agentRules" .)) }}
 
 {{- define "kvstore.agentEnv" -}}
@@ -15,12 +15,18 @@
 - { name: KVSTORE_PORT, value: "5555" }
 - { name: KVSTORE_PASSWORDS_FILE, value: /auth/password }
 - { name: KVSTORE_TLS_DIR, value: /tls }
+- { name: MEMBERS_SECRET_FILE, value: /members/secret }
 {{ include "common.startFromBackupEnv" . }}
 {{- end }}
 
 {{- define "kvstore.agentMounts" -}}
 - { name: auth, mountPath: /auth, readOnly: true }
 - { name: tls, mountPath: /tls, readOnly: true }
+- { name: members, mountPath: /members, readOnly: true }
+{{- end }}
+
+{{- define "kvstore.membersVolume" -}}
+- { name: members, secret: { secretName: {{ .Installation }}-members, optional: true } }
 {{- end }}
 
 {{- define "kvstore.agentRules" -}}

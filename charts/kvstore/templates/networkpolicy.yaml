@@ -23,6 +23,13 @@ spec:
         - podSelector:
             matchLabels:
               app: {{ .Installation }}
+    # A restore after the loss of all disks, and startFromBackup.
+    - ports:
+        - { port: 5559, protocol: TCP }
+      from:
+        - podSelector:
+            matchLabels:
+              app: {{ .Installation }}-backup-agent
     # Metrics.
     - ports:
         - { port: 8080, protocol: TCP }

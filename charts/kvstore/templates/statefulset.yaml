@@ -58,6 +58,7 @@ spec:
             - { name: health, containerPort: 8080 }
             - { name: sentinel, containerPort: 26379 }
             - { name: bus, containerPort: 5557 }
+            - { name: install, containerPort: 5559 }
           envFrom:
             - configMapRef:
                 name: {{ .Installation }}-config

@@ -12,18 +12,28 @@ export interface BeginLogOptions {
   readonly id: string;
   /** The last entry that the state machine has applied. */
   readonly at: Position;
+  /**
+   * For members that all have the same state. They found a group with the new `dataId` once all of them answer, also while
+   * the Lease names the data that it `replaces`.
+   */
+  readonly group?: { readonly dataId: string; readonly members: readonly string[]; readonly replaces: string };
 }
 
 /**
  * Lets this member lead a new group once there is no Lease. Members with an empty disk then copy from it. Members with
  * other data are refused as another cluster's. Rejects with `invalid-options` if the folder already holds a log.
  */
-export async function beginLog({ dir, id, at }: BeginLogOptions): Promise<void> {
+export async function beginLog({ dir, id, at, group }: BeginLogOptions): Promise<void> {
   const storage = await Storage.open(dir, DEFAULT_LIMITS, () => undefined);
   try {
     if (storage.durableIndex > 0) throw new LeaseLogError("invalid-options", `${dir} has a log already`);
     await storage.reset(at);
-    await storage.writeMeta(metaOfNewGroup(id, at.epoch));
+    const shared = group && {
+      dataId: group.dataId,
+      inSync: { epoch: at.epoch, version: 0, members: group.members },
+      replaces: { dataId: group.replaces, index: at.index },
+    };
+    await storage.writeMeta({ ...metaOfNewGroup(id, at.epoch), ...shared });
   } finally {
     await storage.close();
   }

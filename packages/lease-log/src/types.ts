@@ -202,6 +202,8 @@ export interface LogStatus {
   readonly abstention?: string | undefined;
   /** While it follows no primary: whether its disk has none of the data that the Lease names, or may lack some. */
   readonly lostData?: "all" | "some" | undefined;
+  /** Set while it has only what `beginLog` gave it, and the Lease still names the data that this replaces. Since 0.4.0. */
+  readonly awaitsFounding?: boolean | undefined;
   /** What this process last found, as the primary, of a committed entry that a replica has and it lacks. Since 0.3.0. */
   readonly lastLoss?: string | undefined;
   /** The members whose disk or link is much slower than the others', as this one sees it. Since 0.3.0. */

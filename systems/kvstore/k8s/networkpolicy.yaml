@@ -27,6 +27,14 @@ spec:
           protocol: TCP
         - port: 5557
           protocol: TCP
+    # A restore after the loss of all disks.
+    - from:
+        - podSelector:
+            matchLabels:
+              app: kvstore-backup-agent
+      ports:
+        - port: 5559
+          protocol: TCP
     # Metrics. The kubelet's probes are always allowed.
     - ports:
         - port: 8080

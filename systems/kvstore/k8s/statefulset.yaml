@@ -108,6 +108,8 @@ spec:
               containerPort: 26379
             - name: bus
               containerPort: 5557
+            - name: install
+              containerPort: 5559
           envFrom:
             - configMapRef:
                 name: kvstore-config

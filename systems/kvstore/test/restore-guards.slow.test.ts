@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { backup } from "../src/backup/backup.ts";
 import { listBackups } from "../src/backup/backup-file.ts";
 import { checkSource, restore } from "../src/backup/restore.ts";
-import { restoreOffline } from "../src/backup/restore-offline.ts";
+import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { RestoreProgress } from "../src/backup/restore-progress.ts";
 import { describeRestore } from "../src/backup/restore-report.ts";
 import { callOnce, followRedirects } from "../src/client/client.ts";

@@ -8,7 +8,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { backup } from "../src/backup/backup.ts";
 import { checkBackup } from "../src/backup/backup-file.ts";
 import { restore } from "../src/backup/restore.ts";
-import { restoreOffline } from "../src/backup/restore-offline.ts";
+import { restoreOffline } from "../src/cli/restore-offline.ts";
 import { callOnce } from "../src/client/client.ts";
 import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { startProcess } from "./support/server-process.ts";

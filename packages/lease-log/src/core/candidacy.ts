@@ -16,7 +16,7 @@ import {
   writeOffKey,
   writtenOffIn,
 } from "./in-sync-record.ts";
-import { isRolledBack, observeLease } from "./lease-rollback.ts";
+import { bindingRecord, isRolledBack, observeLease } from "./lease-rollback.ts";
 import { comparePositions } from "./log-index.ts";
 import { candidacyAfterLoss, candidacyAfterStart, type Evidence, writeOffCommand } from "./lost-entries.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
@@ -60,7 +60,7 @@ function answerFor(node: NodeState, observed: ObservedLease | undefined, now: nu
     return { abstain: "the primary may only be busy", retryMs: BUSY_RETRY_MS };
   const nodeProblem = whyIneligible(node);
   if (nodeProblem !== undefined) return { abstain: nodeProblem };
-  const record = readRecord(observed, node.config.annotation);
+  const record = bindingRecord(node, observed);
   const missingRecord = { observed, why: record ? "the Lease was put back to an older state" : "there is no record" };
   if (!record) return candidacyWithoutRecord(node, missingRecord, now);
   if (isOwnBootstrap(node, record)) return { epochAbove: node.meta.epochSeen };

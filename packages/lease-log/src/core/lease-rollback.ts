@@ -17,10 +17,16 @@ import type { Meta } from "./types.ts";
 export const leaseVersionOnDisk = ({ lease, epochSeen }: Meta): LeaseVersion =>
   newerVersion({ epoch: epochSeen, renewal: 0 }, lease);
 
+/** The Lease's record, unless this disk has taken the place of the data that it names. */
+export function bindingRecord({ config, meta }: NodeState, observed: ObservedLease | undefined) {
+  const record = readRecord(observed, config.annotation);
+  return record?.dataId === meta.replaces?.dataId ? undefined : record;
+}
+
 /** Tracks the newest Lease version seen, and since when the in-sync set has been missing or rolled back. */
 export function observeLease(node: NodeState, observed: ObservedLease | undefined, now: number): void {
   node.lastRead = observed;
-  const record = readRecord(observed, node.config.annotation);
+  const record = bindingRecord(node, observed);
   const isOwnCluster = record?.dataId === node.meta.dataId;
   if (observed && record && isOwnCluster) node.lease = newerVersion(node.lease, versionOf(observed));
   const isRecordLost = !record || (isOwnCluster && isRolledBack(node, observed));

@@ -42,6 +42,9 @@ export function lostDataOf({ config, log, meta, observed, isVerified }: NodeStat
   return isWhole && !isOld ? undefined : "some";
 }
 
+export const awaitsFounding = ({ config, log, meta: { replaces }, observed }: NodeState): boolean =>
+  replaces?.index === log.last && readRecord(observed, config.annotation)?.dataId === replaces.dataId;
+
 /** For a member that the record names. Undefined if nothing speaks against its disk. */
 export function candidacyAfterStart(node: NodeState, evidence: Evidence, now: number): Candidacy | undefined {
   if (node.isVerified) return undefined;

@@ -27,6 +27,11 @@ export interface Meta {
    * a copy. Earlier versions don't keep this.
    */
   readonly lease?: LeaseVersion | undefined;
+  /**
+   * Set if this data was restored up to `index`, in the place of a lost cluster's. A record that names the lost one counts
+   * as none, so the members write their own once all of them answer.
+   */
+  readonly replaces?: { readonly dataId: string; readonly index: number } | undefined;
   /** This disk holds acknowledged writes that a primary has lost, so no snapshot may replace it: see `better-copy.ts`. */
   readonly isAhead?: true | undefined;
   /** The entries that an operator has skipped. They are applied as empty ones. */

@@ -13,6 +13,11 @@ const leaseName = (): string =>
 export const firstLoadBy = (restore: Restore): FirstLoad => ({
   isAwaited: async (signal) => awaitsBackup(await readAnnotations(signal)),
 
+  async onInstalled(signal) {
+    const annotations = await readAnnotations(signal);
+    if (awaitsBackup(annotations)) await advance(String(annotations?.[FIRST_LOAD_ANNOTATION]), "done", signal);
+  },
+
   async load(context, folder) {
     const { signal } = context;
     const state = (await readAnnotations(signal))?.[FIRST_LOAD_ANNOTATION];
@@ -24,6 +29,7 @@ export const firstLoadBy = (restore: Restore): FirstLoad => ({
     }
     await advance("loading", "loading", signal);
     const result = await restore(context, folder, false);
+    await context.onReplaced?.();
     await advance("loading", "done", signal);
     return describeRestore(result);
   },

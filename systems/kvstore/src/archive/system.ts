@@ -10,6 +10,8 @@ import { LOADER_NAME } from "../server/first-load.ts";
 import { passwordsOf } from "../server/passwords.ts";
 import { ContentDigest } from "./content.ts";
 import { firstLoadBy } from "./first-load.ts";
+import { readSecrets } from "@coracle/wire";
+import { installSystemAt, type Secrets } from "./install/survey.ts";
 import { Members, type Seed } from "./members.ts";
 import { asStep } from "./progress.ts";
 import { KvSource } from "./source.ts";
@@ -17,9 +19,11 @@ import { KvSource } from "./source.ts";
 const LOAD_TIMEOUT_MS = 60_000;
 
 /** LMDB is only loaded for a replay, which the agent's own process never runs. */
-export const backupSystemAt = (seed: Seed): BackupSystem => ({
+export const backupSystemAt = (seed: Seed, secrets: Secrets = () => undefined): BackupSystem => ({
   name: "kvstore",
   hasPrivateKeys: false,
+  scratchCopies: 1,
+  install: installSystemAt(seed, secrets),
   connect: async () => new KvSource(seed),
   rebuild: async (context, shards, target) => (await import("./rebuild.ts")).rebuild(context, shards, target),
 
@@ -61,13 +65,18 @@ const endpointIn = (env: NodeJS.ProcessEnv) => ({
   port: Number(env.KVSTORE_PORT ?? 5555),
 });
 
+function membersSecrets(): ReturnType<Secrets> {
+  const file = process.env.MEMBERS_SECRET_FILE;
+  return file ? readSecrets(file) : undefined;
+}
+
 /** Finds the store as the other commands of `kvstore` do. */
 export const backupSystem: BackupSystem = {
   ...backupSystemAt(() => {
     const { env } = process;
     const password = passwordsOf(env.KVSTORE_PASSWORD, env.KVSTORE_PASSWORDS_FILE)()[0];
     return { ...endpointIn(env), password, tls: tlsTargetOf({}, env) };
-  }),
+  }, membersSecrets),
   address() {
     const { host, port } = endpointIn(process.env);
     return `${host === "localhost" ? "127.0.0.1" : host}:${port}`;

@@ -218,7 +218,7 @@ function addRestore(command: Command): void {
                 target: targetOf(command),
                 replace,
               })
-            : (await import("../backup/restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
+            : (await import("./restore-offline.ts")).restoreOffline({ ...source, progress, dataDir }),
       );
       const text = describeRestore(result);
       if (isForCoracle) print(JSON.stringify({ ...result, text }));

@@ -100,6 +100,7 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     peers,
     topology: sharding.topology,
     proof: peerAuth.proof,
+    readSize,
     firstLoad,
     restoreGate: restoreGateOf(election),
     logger,

@@ -14,7 +14,7 @@ import { COMMANDS_VERSION } from "../store/versions.ts";
 import { maxCommandBytesOf, NO_PEERS, type ReplicaOptions } from "./replica-options.ts";
 import { mibToBytes } from "./settings.ts";
 
-const STATE_FOLDER = "state";
+export const STATE_FOLDER = "state";
 
 interface MemberData {
   readonly store: Store;

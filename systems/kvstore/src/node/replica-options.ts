@@ -18,6 +18,8 @@ export interface ReplicaOptions {
   readonly proof?: ReplicatedLogOptions["proof"];
   /** Without it, the member can't have shards. */
   readonly topology?: Topology | undefined;
+  /** How many members its shard should have. */
+  readonly readSize?: () => Promise<number>;
   readonly firstLoad?: { readonly isAwaited: boolean };
   readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> };
   readonly logger: Logger;

@@ -11,6 +11,7 @@ import { openTlsTerminator } from "../server/tls-terminator.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { WireBus } from "../shards/bus.ts";
 import { watchClock } from "./clock-watch.ts";
+import { moveInstalledIntoPlace, openInstaller } from "./installer.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
 import { guardMember, monitorData, openData } from "./member-data.ts";
 import { limitsOf, maxCommandBytesOf, NO_PEERS, type ReplicaOptions } from "./replica-options.ts";
@@ -43,6 +44,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     closers.push(() => gate?.certificate.stop());
     const passwords = storePasswords(options);
     const monitor = health && monitorData(guard, health, options);
+    await moveInstalledIntoPlace(settings.dataDir);
     const { store, log, disk, longWrites } = await openData(guard, options, { query, restart });
     closers.push(
       () => store.close(),
@@ -51,6 +53,8 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     longWrites.onHang = () => void handOverAfterHang(log, logger);
     closers.push(await keepDiskChecked(disk, logger));
     await log.start();
+    const installer = await openInstaller(options, { store, log, restart });
+    closers.push(() => installer?.stop());
     const shards = shardsOf(options, { store, log, disk });
     const finalLog = new FinalLogOffer<typeof log.readCommitted>();
     const server = await startServer({
@@ -58,6 +62,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         store,
         log,
         finalLog,
+        installer,
         disk,
         shards,
         // Answer no reads as a replica until all clients that connected to the primary have been disconnected.

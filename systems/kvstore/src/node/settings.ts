@@ -12,6 +12,7 @@ export const SETTINGS = {
   port: portSetting("port for clients", 5555),
   replicationPort: portSetting("port for replicas", 5556),
   busPort: portSetting("port for members of other shards; closed without shards", 5557),
+  installPort: portSetting("port at which a member without data gets a backup from the agent; closed until then", 5559),
   healthPort: portSetting("port for probes and metrics", 8080),
   replicationMode: setting.oneOf({
     help: "when a write is acknowledged: once all in-sync replicas have it on disk (sync), or once the primary has (async)",

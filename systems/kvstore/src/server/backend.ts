@@ -1,8 +1,9 @@
 /** The interface through which the Redis server reaches its member's store, replicated log and disk. */
 
-import type { FinalLogOffer } from "@coracle/backup/member";
+import type { FinalLogOffer, InstallerState } from "@coracle/backup/member";
 import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
 import type { LogStatus, MemberLog, ReplicatedLog } from "@coracle/lease-log";
+import type { ShardRecord } from "../shards/record.ts";
 import type { Endpoint } from "../shards/topology.ts";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
@@ -10,6 +11,18 @@ import type { Store } from "../store/store.ts";
 
 /** Whether a replica answers reads: never, always, or only while its data is at most `maxStalenessMs` old. */
 export type ReplicaReads = "never" | "stale" | "bounded";
+
+/** The reply to ARCHIVE INSTALL, as JSON. */
+export interface InstallOffer extends InstallerState {
+  /** Absent if it is `occupied`. */
+  readonly port: number | undefined;
+  /** The members of its shard that it knows of, and how many there should be. */
+  readonly peers: readonly string[];
+  readonly size: number;
+  /** The setting SHARDS. */
+  readonly shards: number | undefined;
+  readonly record: ShardRecord | undefined;
+}
 
 export interface Backend {
   readonly store: Store;
@@ -20,6 +33,8 @@ export interface Backend {
     Partial<Pick<MemberLog, "dataId" | "readCommitted" | "forwarding">>;
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes"> & Partial<Pick<DiskGuard, "room">>;
+  /** Absent if this member can't install a backup itself. */
+  readonly installer?: { offer(): Promise<InstallOffer> } | undefined;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
   /** Whether this new store still waits for its backup; see first-load.ts. */

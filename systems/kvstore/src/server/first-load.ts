@@ -4,7 +4,7 @@
  * Emptiness can't tell that a store is new, since a queue is often empty. So its founder marks the first shard's Lease:
  *
  *   awaited -> loading     by the agent, once it has seen that no shard has keys. Only then may it replace any.
- *           -> done        by the agent, once all shards have theirs.
+ *           -> done        by the agent, once all shards have theirs. Members that install them skip `loading`.
  *           -> skipped     by the agent if there were keys, or by a primary without the setting.
  *
  * If the Lease is deleted meanwhile, the next primary marks the new one as `interrupted`. That is like `awaited`, except

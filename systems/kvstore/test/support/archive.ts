@@ -9,14 +9,14 @@ import { until } from "@coracle/testing";
 import { backupSystemAt } from "../../src/archive/system.ts";
 import { keysIn } from "../../src/backup/snapshot-keys.ts";
 import { isCollection, valueIn } from "../../src/store/value.ts";
-import type { ShardedStore } from "./shards.ts";
+import { SECRET, type ShardedStore } from "./shards.ts";
 
 export function systemOf({ groups }: Pick<ShardedStore, "groups">, login = {}) {
   let port = 0;
   return backupSystemAt(() => {
     port = groups.flatMap(({ members }) => members)[0]?.replica.server.port ?? port;
     return { host: "127.0.0.1", port, ...login };
-  });
+  }, () => [SECRET]);
 }
 
 /** A time after all that was acknowledged so far, and before all that is sent from now on. */

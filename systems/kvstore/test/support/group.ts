@@ -37,7 +37,7 @@ export class Group implements AsyncDisposable {
   readonly #members = new Map<string, Member>();
   readonly #listeners = new Set<() => void>();
   readonly #dir: string;
-  readonly #argv: readonly string[];
+  #argv: readonly string[];
   /** How members that are started from now on prove themselves to each other. */
   proof: ReplicatedLogOptions["proof"];
   /** What members that are started from now on know of shards. */
@@ -62,12 +62,17 @@ export class Group implements AsyncDisposable {
     return [...this.#members.values()];
   }
 
+  /** For members that are started from now on. */
+  addArguments(...argv: string[]): void {
+    this.#argv = [...this.#argv, ...argv];
+  }
+
   dirOf(id: string): string {
     return join(this.#dir, id);
   }
 
   async start(id: string): Promise<Member> {
-    const argv = ["--data-dir", this.dirOf(id), "--port", "0", "--replication-port", "0", ...this.#argv];
+    const argv = ["--data-dir", this.dirOf(id), "--port", "0", "--replication-port", "0", "--install-port", "0", ...this.#argv];
     let suspendedMs = 0;
     const election = createElection({
       access: this.#lease,

@@ -18,7 +18,7 @@ export interface ShardedOptions {
 }
 
 const HOST = "127.0.0.1";
-const SECRET = "a secret that only the members of this test know";
+export const SECRET = "a secret that only the members of this test know";
 
 export const shardsOf = ({ replica }: Member): Shards => replica.shards as Shards;
 

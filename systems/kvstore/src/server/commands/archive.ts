@@ -1,6 +1,7 @@
 /** ARCHIVE: what the backup agent (../../archive) asks a member. */
 import type { Entry, MemberLog, Position } from "@coracle/lease-log";
 import { allocate } from "../../buffers.ts";
+import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError } from "../../reply.ts";
 import { ownSlots } from "../../shards/record.ts";
 import type { SlotRanges } from "../../shards/slot.ts";
@@ -107,6 +108,12 @@ function release({ server: { backend } }: Session): Reply {
   return OK;
 }
 
+/** Answers an `InstallOffer`, or null. The data goes to the port that it names, where the members' secret is needed. */
+async function offerToInstall({ server: { backend } }: Session): Promise<Reply> {
+  const refuse = (error: unknown) => new ReplyError(`ERR this member can't take a backup now: ${messageOf(error)}`);
+  return backend.installer?.offer().then((offer) => JSON.stringify(offer), refuse) ?? null;
+}
+
 async function readEntries(backend: Backend, reader: MemberLog["readCommitted"], args: Args): Promise<Reply> {
   const [from = 0, maxBytes = 0] = args.slice(1).map((arg) => (arg.length < 16 ? Number(String(arg)) : 0));
   if (![from, maxBytes].every((value) => Number.isSafeInteger(value) && value > 0)) return NOT_AN_INTEGER;
@@ -146,6 +153,7 @@ const { subcommands, run } = container<Session, [], Promise<Reply>>("archive", {
   WATCH: { arity: 2, run: watch },
   FINAL: { arity: 4, run: readFinalLog },
   RELEASE: { arity: 2, run: release },
+  INSTALL: { arity: 2, run: offerToInstall },
 });
 
 const IN_MULTI = new ReplyError("ERR ARCHIVE is not allowed inside MULTI");

@@ -1,0 +1,81 @@
+/** The agent's part when members install a backup themselves: it finds them all, and has them open their ports. */
+import type { InstallSurvey, InstallSystem, Unsuited } from "@coracle/backup/archive";
+import { callOnce } from "../../client/client.ts";
+import { KvStoreError, messageOf } from "../../errors.ts";
+import { jsonIn } from "../../find-shards.ts";
+import type { InstallOffer } from "../../server/backend.ts";
+import type { MemberReport } from "../../server/commands/archive.ts";
+import { PAGES_FILE } from "../content.ts";
+import { type Member, Members, type Seed } from "../members.ts";
+import { type CopyFacts, reviewCopies } from "./review.ts";
+
+const OFFER_TIMEOUT_MS = 20_000;
+/** Small rows take so much more in pages, with the index of their expiries, than in a snapshot. */
+const PAGES_PER_ROWS = 1.3;
+
+/** The members' secrets: none until the first member has made one, and undefined if this process isn't given them. */
+export type Secrets = () => readonly string[] | undefined;
+
+type Offered = InstallOffer & Pick<MemberReport, "id" | "shard" | "role"> & { readonly host: string };
+
+export const installSystemAt = (seed: Seed, secrets: Secrets): InstallSystem => ({
+  neededBytes: ({ files }, storedBytes) => Math.ceil(storedBytes * (files.includes(PAGES_FILE) ? 1 : PAGES_PER_ROWS)),
+
+  async survey(shard) {
+    const known = secrets();
+    if (!known) return { unsuited: "the agent lacks MEMBERS_SECRET_FILE, which the manifests of this version set" };
+    await using members = new Members(seed);
+    // A member may answer under two addresses.
+    const found = [...new Map((await members.survey(() => false)).map((each) => [each.report.id, each])).values()];
+    if (found.length === 0) throw members.unavailable("No member answers.");
+    const answers = await Promise.all(found.map((member) => askForOffer(members, member)));
+    const offers = answers.flatMap((answer) => ("unsuited" in answer ? [] : answer));
+    return answers.find((answer) => "unsuited" in answer) ?? surveyOf(offers, shard, known);
+  },
+});
+
+async function askForOffer(members: Members, { endpoint, report }: Member): Promise<Offered | Unsuited> {
+  const { id, shard, role } = report;
+  try {
+    const reply = await callOnce(members.targetOf(endpoint, OFFER_TIMEOUT_MS), "ARCHIVE", "INSTALL");
+    if (reply === null) return { unsuited: `${id} runs without replication` };
+    return { ...jsonIn<InstallOffer>(reply), id, shard, role, host: endpoint.host };
+  } catch (error) {
+    if (/^ERR unknown subcommand/i.test(messageOf(error))) return { unsuited: `${id} is of a version before 0.4.0` };
+    throw error;
+  }
+}
+
+function surveyOf(all: readonly Offered[], only: number | undefined, secrets: readonly string[]): InstallSurvey | Unsuited {
+  const chosen = all.filter(({ shard }) => shard === (only ?? shard));
+  // Once a shard serves, the members that answer can tell whether anything is left to do.
+  const serving = chosen.filter(({ kind }) => kind === "installed").map(({ shard }) => shard);
+  const occupied = chosen.find(({ kind, shard }) => kind === "occupied" && !serving.includes(shard));
+  if (occupied) return { unsuited: `${occupied.id} ${occupied.reason}` };
+  const wanted = Math.max(...all.map(({ shards = 0 }) => shards));
+  const shards = new Set([...Array(wanted).keys(), ...all.map(({ shard }) => shard), only ?? 0]);
+  const others = all.filter((each) => !chosen.includes(each) && each.role === "primary");
+  for (const shard of shards) {
+    const group = (shard === (only ?? shard) ? chosen : others).filter((each) => each.shard === shard);
+    if (group.length === 0) throw notYet(`shard ${shard} does not answer`);
+    if (shard === (only ?? shard) && !serving.includes(shard)) checkComplete(group);
+  }
+  if (secrets.length === 0) throw notYet("the agent's pod does not have the members' secret yet");
+  const running = { hasShards: wanted > 0, others: others.flatMap(({ record }) => record ?? []) };
+  return {
+    members: chosen.flatMap(({ id, shard, host, port }) => (port === undefined ? [] : { id, shard, host, port })),
+    secrets,
+    store: running.others[0]?.storeId,
+    review: (copies) => reviewCopies(copies.map(({ details }) => details as CopyFacts), running),
+  };
+}
+
+/** A silent member may have all the data. */
+function checkComplete(group: readonly Offered[]): void {
+  const silent = group.flatMap(({ peers }) => peers).find((peer) => !group.some(({ id }) => id === peer));
+  if (silent !== undefined) throw notYet(`${silent} does not answer`);
+  const size = Math.max(...group.map((each) => each.size));
+  if (group.length < size) throw notYet(`${group.length} of ${size} members answer`);
+}
+
+const notYet = (reason: string): KvStoreError => new KvStoreError("connection", reason);

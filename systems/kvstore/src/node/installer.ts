@@ -1,0 +1,135 @@
+/**
+ * A member's part when a store without data is restored from its archive. The data folder goes through these states:
+ *
+ *   install/copy    is staged beside the member's own empty state and log, and can be given up.
+ *   installed       is that copy with a new log, once the agent has compared all copies. The process then restarts.
+ *   state, log      are replaced by those in `installed`, before they are opened.
+ *
+ * The Lease goes on naming the lost data until all members have got that far. They then found a group with a new id.
+ */
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { type CommitOrder, type Installer, type InstallerState, type InstallJob, InstallReceiver } from "@coracle/backup/member";
+import { diskSpace } from "@coracle/base/disk";
+import { renameDurably } from "@coracle/base/files";
+import { beginLog, inSyncOf, type MemberLog } from "@coracle/lease-log";
+import type { CopyFacts } from "../archive/install/review.ts";
+import { KvStoreError } from "../errors.ts";
+import type { InstallOffer } from "../server/backend.ts";
+import { reserveOn } from "../store/disk-guard.ts";
+import { STATE_FOLDER } from "./member-data.ts";
+import type { ReplicaOptions } from "./replica-options.ts";
+import type { Store } from "../store/store.ts";
+import { mibToBytes } from "./settings.ts";
+
+const LOG_FOLDER = "log";
+const INSTALLED_FOLDER = "installed";
+
+interface Member {
+ readonly store: Store;
+ readonly log: Pick<MemberLog, "status" | "dataId">;
+ restart(reason: string): void;
+}
+
+const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+
+/** Call this with the folder locked. It can be repeated after a crash at any point. */
+export async function moveInstalledIntoPlace(dataDir: string): Promise<void> {
+  for (const name of [STATE_FOLDER, LOG_FOLDER]) {
+    const installed = join(dataDir, INSTALLED_FOLDER, name);
+    if (!existsSync(installed)) continue;
+    await remove(join(dataDir, name));
+    await renameDurably(installed, join(dataDir, name));
+  }
+  await remove(join(dataDir, INSTALLED_FOLDER));
+}
+
+/** Undefined for a member that runs alone. The port stays closed until the agent asks a member that could need it. */
+export async function openInstaller(options: ReplicaOptions, member: Member) {
+  const { id, host, settings, peers, proof, topology, readSize } = options;
+  if (!peers || !proof || !("secrets" in proof)) return undefined;
+  const installer = new MemberInstaller(options, member);
+  const [dir, address] = [join(settings.dataDir, "install"), { host, port: settings.installPort }];
+  const receiver = await InstallReceiver.open({ id, dir, address, secrets: proof.secrets, installer });
+  return {
+    stop: () => receiver.stop(),
+    async offer(): Promise<InstallOffer> {
+      const { state } = receiver;
+      const record = member.store.isRestoring ? undefined : member.store.ownership.record;
+      const port = state.kind === "occupied" ? undefined : await receiver.listen();
+      const size = port === undefined ? 0 : ((await readSize?.()) ?? 0);
+      return { ...state, port, size, peers: installer.peers, shards: topology?.wanted(), record };
+    },
+  };
+}
+
+class MemberInstaller implements Installer {
+  readonly #options: ReplicaOptions;
+  readonly #member: Member;
+  #isRestarting = false;
+
+  constructor(options: ReplicaOptions, member: Member) {
+    this.#options = options;
+    this.#member = member;
+  }
+
+  /** All that may have data of this shard. */
+  get peers(): readonly string[] {
+    return [...(this.#named?.members ?? []), ...(this.#options.peers?.peers() ?? []).map(({ id }) => id)];
+  }
+
+  state(job: InstallJob | undefined): InstallerState {
+    const { log, store } = this.#member;
+    const { lostData, awaitsFounding, primary } = log.status();
+    if (this.#isRestarting) return { kind: "starting", reason: "is restarting" };
+    if (!this.#named) return { kind: "starting", reason: "knows of no Lease" };
+    if (lostData === "all" || awaitsFounding) return { kind: "waiting" };
+    const isInstalled = job !== undefined && log.dataId === this.#dataIdOf(job);
+    const isNew = this.#options.firstLoad?.isAwaited && !store.isRestoring && store.count().size === 0;
+    if (isNew && !isInstalled && log.dataId !== undefined) return { kind: "waiting" };
+    if (lostData) return { kind: "occupied", reason: "has old data" };
+    if (log.dataId === undefined || (isInstalled && !primary)) return { kind: "starting", reason: "knows no primary" };
+    return { kind: isInstalled ? "installed" : "occupied", reason: "is part of a running store" };
+  }
+
+  async freeBytes(): Promise<number> {
+    const { dataDir, diskReserveMib } = this.#options.settings;
+    const space = await diskSpace(dataDir);
+    return space.freeBytes - reserveOn(space, mibToBytes(diskReserveMib));
+  }
+
+  readonly stage: Installer["stage"] = async (context, history) => {
+    const { maxmemory, maxmemoryPolicy } = this.#options.settings;
+    const evictionBytes = maxmemory > 0 && maxmemoryPolicy !== "noeviction" ? maxmemory : Infinity;
+    this.#options.logger.info("installing a backup", { ...context.job.source });
+    const { stageCopy } = await import("../archive/install/stage.ts");
+    return stageCopy(context, history, { stateFolder: STATE_FOLDER, evictionBytes });
+  };
+
+  async commit({ job, dir, copy, members }: CommitOrder): Promise<void> {
+    const { id, settings } = this.#options;
+    const [dataId, replaces] = [this.#dataIdOf(job), this.#named?.dataId];
+    if (this.#member.log.dataId === dataId || replaces === undefined) return;
+    const stranger = this.peers.find((peer) => !members.includes(peer));
+    if (stranger) throw new KvStoreError("refused", `${stranger} has no part in the restore, and may have data`);
+    const { position: at } = copy.details as CopyFacts;
+    await remove(join(dir, LOG_FOLDER));
+    await beginLog({ dir: join(dir, LOG_FOLDER), id, at, group: { dataId, members, replaces } });
+    this.#isRestarting = true;
+    await renameDurably(dir, join(settings.dataDir, INSTALLED_FOLDER)).finally(() =>
+      this.#member.restart("to serve the backup that it has installed"),
+    );
+  }
+
+  get #named() {
+    return inSyncOf(this.#options.arbiter.observed?.annotations);
+  }
+
+  /** That of the first shard is also the id of a store without shards. */
+  #dataIdOf({ id }: InstallJob): string {
+    const shard = this.#options.topology?.shard ?? 0;
+    return shard === 0 ? id : createHash("sha256").update(`${id}/${shard}`).digest("hex").slice(0, id.length);
+  }
+}
