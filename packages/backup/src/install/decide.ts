@@ -25,15 +25,21 @@ export const awaitsCommit = ({ status }: Member, job: InstallJob): boolean =>
 const describe = ({ id, status }: Member): string => `${id} ${status.reason ?? "has data"}`;
 
 /** The job that an earlier command has begun for the same plan. After its commit, the newest moment is its own store's. */
-export function findJob(members: readonly Member[], plan: Plan, shard: number | undefined, nowMs: number) {
-  const isSame = ({ status: { job, kind, staged } }: Member): boolean => {
+export function findJob(members: readonly Member[], plan: Plan, shard: number | undefined): InstallJob | undefined {
+  const isSame = ({ status: { job, kind } }: Member): boolean => {
     if (!job || job.shard !== shard) return false;
-    const isSameMoment = job.source.store === plan.catalogue.store && job.source.timeMs === plan.timeMs;
-    if (kind !== "installed") return isSameMoment;
-    const isOwnNewest = plan.isNewest && plan.catalogue.store === job.store;
-    return (isSameMoment || isOwnNewest) && nowMs - (staged?.atMs ?? 0) < REMEMBER_MS;
+    if (kind === "installed" && plan.isNewest && plan.catalogue.store === job.store) return true;
+    return job.source.store === plan.catalogue.store && job.source.timeMs === plan.timeMs;
   };
   return members.find(isSame)?.status.job;
+}
+
+/** Set if no member waits, and none has been restored lately. The archive need not be read then. */
+export function whyNotNeeded(members: readonly Member[], nowMs: number): Unsuited | undefined {
+  const isConcerned = ({ status: { kind, staged } }: Member): boolean =>
+    kind === "installed" ? nowMs - (staged?.atMs ?? 0) < REMEMBER_MS : kind === "waiting";
+  const running = members.find(({ status }) => status.kind !== "starting");
+  return running && !members.some(isConcerned) ? { unsuited: describe(running) } : undefined;
 }
 
 /** Undefined if the archive no longer has the job's base backups. */

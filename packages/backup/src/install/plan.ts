@@ -8,7 +8,7 @@ import { HistoryReader } from "../recovery/history.ts";
 import type { RestoreBackupOptions } from "../recovery/restore.ts";
 import { findUnlistedBases } from "../recovery/unlisted.ts";
 import type { BackupSystem, InstallSurvey, Unsuited } from "../source.ts";
-import { checkRoom, findJob, nextStep, routesOfJob, shardsOf } from "./decide.ts";
+import { checkRoom, findJob, nextStep, routesOfJob, shardsOf, whyNotNeeded } from "./decide.ts";
 import type { Member } from "./links.ts";
 import type { ShardWork } from "./report.ts";
 import type { InstallJob } from "./types.ts";
@@ -38,11 +38,13 @@ export async function planFor(
   survey: InstallSurvey,
 ): Promise<InstallPlan | Unsuited> {
   const { shard } = options;
+  const needless = whyNotNeeded(members, Date.now());
+  if (needless) return needless;
   const recovery = await prepare(system, options, members);
   const { plan } = recovery;
   const choices = plan.routes.filter(([{ base }]) => base.shard === (shard ?? base.shard));
   const best = choices.map(([route]) => route);
-  const begun = findJob(members, plan, shard, Date.now());
+  const begun = findJob(members, plan, shard);
   const fresh = newJob(recovery, best, survey.store);
   const step = nextStep(members, begun ?? fresh);
   if (typeof step !== "string") return step;

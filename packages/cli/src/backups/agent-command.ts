@@ -27,9 +27,11 @@ export async function runInAgent<T>(call: AgentCall, ...args: readonly string[])
   const result = await readResult(call, output);
   const error = await failure;
   if (result === undefined) throw error ?? new CliError("The backup agent gave no result.");
-  if (result.error) throw new CliError(result.error.message);
+  if (result.error) throw new CliError(result.error.message, { cause: result.error });
   return result as T;
 }
+
+export const needsKey = ({ cause }: Error): boolean => (cause as { code?: string } | undefined)?.code === "wrong-key";
 
 /** Whether the agent's release lacks a subcommand or a flag. */
 export const isTooOld = (error: unknown): boolean => /^error: unknown (command|option) /m.test(messageOf(error));

@@ -5,7 +5,7 @@ import type { InstallResult, Unsuited } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { CliError } from "../errors.ts";
 import { type Agent, askAgent } from "./agent.ts";
-import { isTooOld, runInAgent } from "./agent-command.ts";
+import { isTooOld, needsKey, runInAgent } from "./agent-command.ts";
 import { type Selection, withinTimeout } from "./archive.ts";
 import type { RestoreRequest } from "./restore-request.ts";
 
@@ -33,11 +33,20 @@ function ask({ agent, selection, foreignUrl, timeoutMs }: InstallRequest, contex
   );
 }
 
+/** With a URL, the private key stays on this machine unless the members turn out to need it. */
+function preview(request: InstallRequest, context: BackupContext): Promise<Answer> {
+  if (request.source !== "url") return ask(request, context, "--preview");
+  const { identities, ...keyless } = request.selection;
+  const askFor = (selection: Selection) => ask({ ...request, selection, timeoutMs: URL_PREVIEW_MS }, context, "--preview");
+  return askFor(keyless).catch((error: Error) =>
+    identities && needsKey(error) ? askFor(request.selection) : Promise.reject(error),
+  );
+}
+
 /** Changes nothing. Rejects if the members lack the room, or if a repetition would replace what was written since. */
 export async function checkInstall(request: InstallRequest, context: BackupContext): Promise<Answer> {
   const { source, selection, foreignUrl, isDryRun, isForced } = request;
-  const timeoutMs = source === "url" ? URL_PREVIEW_MS : request.timeoutMs;
-  const answer = await ask({ ...request, timeoutMs }, context, "--preview").catch((error: unknown): Unsuited => {
+  const answer = await preview(request, context).catch((error: unknown): Unsuited => {
     if (isTooOld(error)) return { unsuited: "the backup agent is of a version before 0.4.0" };
     if (source === "url") return { unsuited: `the backup agent says: ${messageOf(error)}` };
     throw error;

@@ -12,17 +12,15 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type CommitOrder, type Installer, type InstallerState, type InstallJob, InstallReceiver } from "@coracle/backup/member";
-import { diskSpace } from "@coracle/base/disk";
 import { renameDurably } from "@coracle/base/files";
 import { beginLog, inSyncOf, type MemberLog } from "@coracle/lease-log";
 import type { CopyFacts } from "../archive/install/review.ts";
 import { KvStoreError } from "../errors.ts";
 import type { InstallOffer } from "../server/backend.ts";
-import { reserveOn } from "../store/disk-guard.ts";
+import type { DiskGuard } from "../store/disk-guard.ts";
 import { STATE_FOLDER } from "./member-data.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 import type { Store } from "../store/store.ts";
-import { mibToBytes } from "./settings.ts";
 
 const LOG_FOLDER = "log";
 const INSTALLED_FOLDER = "installed";
@@ -30,6 +28,7 @@ const INSTALLED_FOLDER = "installed";
 interface Member {
  readonly store: Store;
  readonly log: Pick<MemberLog, "status" | "dataId">;
+ readonly disk: Pick<DiskGuard, "check" | "room">;
  restart(reason: string): void;
 }
 
@@ -95,9 +94,9 @@ class MemberInstaller implements Installer {
   }
 
   async freeBytes(): Promise<number> {
-    const { dataDir, diskReserveMib } = this.#options.settings;
-    const space = await diskSpace(dataDir);
-    return space.freeBytes - reserveOn(space, mibToBytes(diskReserveMib));
+    const { disk } = this.#member;
+    await disk.check();
+    return disk.room.availableBytes;
   }
 
   readonly stage: Installer["stage"] = async (context, history) => {

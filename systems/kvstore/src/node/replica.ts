@@ -53,7 +53,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     longWrites.onHang = () => void handOverAfterHang(log, logger);
     closers.push(await keepDiskChecked(disk, logger));
     await log.start();
-    const installer = await openInstaller(options, { store, log, restart });
+    const installer = await openInstaller(options, { store, log, disk, restart });
     closers.push(() => installer?.stop());
     const shards = shardsOf(options, { store, log, disk });
     const finalLog = new FinalLogOffer<typeof log.readCommitted>();
