@@ -32,11 +32,15 @@ async function archivedStore(options) {
         const dir = store.groups[shard].dirOf(id);
         await rm(dir, { recursive: true });
         const { replica, stop } = await store.start(shard, id);
-        const restart = () => stop().then(() => site.beforeRestart(id, dir)).then(() => store.start(shard, id));
+        const restart = () =>
+          stop()
+            .then(() => site.beforeRestart(id, dir))
+            .then(() => store.start(shard, id));
         replica.mustRestart.addEventListener("abort", () => restarts.push(restart()));
       }
     },
-    install: (more = {}) => installBackup(archive.system, { ...archive.options, recordIn: archive.options.destination, ...more }),
+    install: (more = {}) =>
+      installBackup(archive.system, { ...archive.options, recordIn: archive.options.destination, ...more }),
     async [Symbol.asyncDispose]() {
       await Promise.all(restarts);
       await archive[Symbol.asyncDispose]();
@@ -67,8 +71,10 @@ test("three members found a new store on their copies, which is archived and can
     expect([replica.log.dataId, replica.guard.copiedBytes()]).toEqual([first.newStore, undefined]);
   expect(await site.install()).toMatchObject({ outcome: "repeated" });
 
+  // This time no write follows the base backup.
+  await archive.takeBase();
   await site.loseDisks(0);
-  expect(await site.install()).toMatchObject({ outcome: "installed", store: first.newStore });
+  expect(await site.install()).toMatchObject({ outcome: "installed", summary: "2 keys", store: first.newStore });
   expect(await site.values()).toEqual(["base+log+new", "base+log"]);
   await archive.flush();
   expect(await archive.stringsAt()).toEqual(["a=base+log+new", "b=base+log"]);

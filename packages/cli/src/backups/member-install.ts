@@ -37,7 +37,8 @@ function ask({ agent, selection, foreignUrl, timeoutMs }: InstallRequest, contex
 function preview(request: InstallRequest, context: BackupContext): Promise<Answer> {
   if (request.source !== "url") return ask(request, context, "--preview");
   const { identities, ...keyless } = request.selection;
-  const askFor = (selection: Selection) => ask({ ...request, selection, timeoutMs: URL_PREVIEW_MS }, context, "--preview");
+  const askFor = (selection: Selection) =>
+    ask({ ...request, selection, timeoutMs: URL_PREVIEW_MS }, context, "--preview");
   return askFor(keyless).catch((error: Error) =>
     identities && needsKey(error) ? askFor(request.selection) : Promise.reject(error),
   );

@@ -15,6 +15,7 @@ import { isMetadataKey } from "../store/metadata.ts";
 import { CopyScrub, type CopyVisitor } from "../store/page-copy/copy-scrub.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
 import { partsOf, TABLE_NAMES } from "../store/table-names.ts";
+import { firstExpiryAt, isExpired } from "../store/value.ts";
 
 /** A base backup has one file: a page copy, or a snapshot of rows if a member or the agent was older than 0.4.0. */
 export const PAGES_FILE = "data.kvpages";
@@ -27,6 +28,8 @@ export const describeKeys = (count: number): string =>
 
 export class ContentDigest {
   keys = 0;
+  /** How many of the keys of a page copy have expired by now. */
+  expired = 0;
   storeTimeMs = 0;
   // Two hashes, because the frames' sizes decide how keys and parts alternate.
   readonly #keysHash = new RowHash();
@@ -73,13 +76,17 @@ export class ContentDigest {
   /** Adds the rows of a page copy that `keysFilter` would choose from a snapshot. */
   readonly visitCopy: CopyVisitor = ({ timeMs, live, areas }) => {
     this.storeTimeMs = timeMs;
+    const nowMs = Date.now();
     const owners = new Set<number>();
     const addKey = (row: PageRow, database: number, prefixBytes: number): undefined => {
       if (database < 0) return;
       const id = collectionIdAt(row.bytes, row.start);
       if (id !== undefined) owners.add(id);
       this.#keysHash.addByte(database).addInPlace(row, prefixBytes);
-      if (!this.#counted || this.#counted[slotOf(row.key(1 + prefixBytes))] === 1) this.keys++;
+      if (this.#counted && this.#counted[slotOf(row.key(1 + prefixBytes))] !== 1) return;
+      this.keys++;
+      const isDue = (firstExpiryAt(row.bytes, row.start) ?? Infinity) <= nowMs;
+      if (isDue && isExpired(row.bytes.subarray(row.start), nowMs)) this.expired++;
     };
     const addPart = (row: PageRow): undefined => {
       const id = uint48At(row.page, row.keyStart + 1);

@@ -25,6 +25,7 @@ export interface InstalledBase {
   readonly position: Position;
   readonly digest: string;
   readonly keys: number;
+  readonly expired: number;
 }
 
 /**
@@ -33,7 +34,7 @@ export interface InstalledBase {
  */
 export async function installBase(dir: string, base: BaseStream): Promise<InstalledBase> {
   const folder = incomingDirIn(dir);
-  const { digest, keys } = (await resume(dir, base)) ?? (await receiveAnew(dir, base));
+  const { digest, keys, expired } = (await resume(dir, base)) ?? (await receiveAnew(dir, base));
   if (digest !== base.digest) {
     await removeIncoming(dir);
     throw badSnapshot(`it has the digest ${digest}, but ${base.digest} was recorded`);
@@ -42,7 +43,7 @@ export async function installBase(dir: string, base: BaseStream): Promise<Instal
   await rename(dataFileIn(folder), dataFileIn(dir));
   await removeIncoming(dir);
   await syncPath(dir);
-  return { position: base.position, digest, keys };
+  return { position: base.position, digest, keys, expired };
 }
 
 /** Undefined if nothing useful was kept. A power failure may have spoilt the last pieces. */

@@ -1,19 +1,16 @@
 /** kvstore's part in scheduled backups and point-in-time recovery. `@coracle/backup` does the rest. */
 import { basename, join } from "node:path";
 import type { BackupSystem, RebuildTarget, RecoveryContext } from "@coracle/backup/archive";
+import { readSecrets } from "@coracle/wire";
 import { restore } from "../backup/restore.ts";
 import { withProgress } from "../backup/restore-progress.ts";
 import { describeRestore, type RestoreResult } from "../backup/restore-report.ts";
-import { keysIn } from "../backup/snapshot-keys.ts";
 import { tlsTargetOf } from "../client/tls-target.ts";
 import { LOADER_NAME } from "../server/first-load.ts";
 import { passwordsOf } from "../server/passwords.ts";
-import { ContentDigest } from "./content.ts";
 import { firstLoadBy } from "./first-load.ts";
-import { readSecrets } from "@coracle/wire";
 import { installSystemAt, type Secrets } from "./install/survey.ts";
 import { Members, type Seed } from "./members.ts";
-import { asStep } from "./progress.ts";
 import { KvSource } from "./source.ts";
 
 const LOAD_TIMEOUT_MS = 60_000;
@@ -28,13 +25,10 @@ export const backupSystemAt = (seed: Seed, secrets: Secrets = () => undefined): 
   rebuild: async (context, shards, target) => (await import("./rebuild.ts")).rebuild(context, shards, target),
 
   async digest(context, history) {
-    const { replay, withScratchStore } = await import("./replay.ts");
+    const { contentOf, replay, withScratchStore } = await import("./replay.ts");
     return withScratchStore(join(context.scratch, "digest"), async (store) => {
       await replay(context, store, history);
-      const content = new ContentDigest();
-      const { chunks } = await store.snapshot();
-      for await (const part of keysIn(asStep(context, "Computing the digest", chunks))) content.add(part);
-      return content.digest;
+      return (await contentOf(store, context.signal)).digest;
     });
   },
 

@@ -5,13 +5,13 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { loadConfig, silentLogger } from "@coracle/pod";
+import { type RestoreOptions, restore } from "../backup/restore.ts";
+import type { RestoreResult } from "../backup/restore-report.ts";
 import { KvStoreError, messageOf, systemCode } from "../errors.ts";
 import { createLocalElection } from "../node/local-election.ts";
 import { startReplica } from "../node/replica.ts";
 import { SETTINGS } from "../node/settings.ts";
 import { STANDALONE_ID } from "../node/standalone.ts";
-import { type RestoreOptions, restore } from "../backup/restore.ts";
-import type { RestoreResult } from "../backup/restore-report.ts";
 
 const HOST = "127.0.0.1";
 const TIMEOUT_MS = 60_000;

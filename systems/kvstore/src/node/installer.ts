@@ -11,25 +11,31 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type CommitOrder, type Installer, type InstallerState, type InstallJob, InstallReceiver } from "@coracle/backup/member";
+import {
+  type CommitOrder,
+  type Installer,
+  type InstallerState,
+  type InstallJob,
+  InstallReceiver,
+} from "@coracle/backup/member";
 import { renameDurably } from "@coracle/base/files";
 import { beginLog, inSyncOf, type MemberLog } from "@coracle/lease-log";
 import type { CopyFacts } from "../archive/install/review.ts";
 import { KvStoreError } from "../errors.ts";
 import type { InstallOffer } from "../server/backend.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
+import type { Store } from "../store/store.ts";
 import { STATE_FOLDER } from "./member-data.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
-import type { Store } from "../store/store.ts";
 
 const LOG_FOLDER = "log";
 const INSTALLED_FOLDER = "installed";
 
 interface Member {
- readonly store: Store;
- readonly log: Pick<MemberLog, "status" | "dataId">;
- readonly disk: Pick<DiskGuard, "check" | "room">;
- restart(reason: string): void;
+  readonly store: Store;
+  readonly log: Pick<MemberLog, "status" | "dataId">;
+  readonly disk: Pick<DiskGuard, "check" | "room">;
+  restart(reason: string): void;
 }
 
 const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });

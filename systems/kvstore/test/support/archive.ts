@@ -13,10 +13,13 @@ import { SECRET, type ShardedStore } from "./shards.ts";
 
 export function systemOf({ groups }: Pick<ShardedStore, "groups">, login = {}) {
   let port = 0;
-  return backupSystemAt(() => {
-    port = groups.flatMap(({ members }) => members)[0]?.replica.server.port ?? port;
-    return { host: "127.0.0.1", port, ...login };
-  }, () => [SECRET]);
+  return backupSystemAt(
+    () => {
+      port = groups.flatMap(({ members }) => members)[0]?.replica.server.port ?? port;
+      return { host: "127.0.0.1", port, ...login };
+    },
+    () => [SECRET],
+  );
 }
 
 /** A time after all that was acknowledged so far, and before all that is sent from now on. */

@@ -72,7 +72,17 @@ export class Group implements AsyncDisposable {
   }
 
   async start(id: string): Promise<Member> {
-    const argv = ["--data-dir", this.dirOf(id), "--port", "0", "--replication-port", "0", "--install-port", "0", ...this.#argv];
+    const argv = [
+      "--data-dir",
+      this.dirOf(id),
+      "--port",
+      "0",
+      "--replication-port",
+      "0",
+      "--install-port",
+      "0",
+      ...this.#argv,
+    ];
     let suspendedMs = 0;
     const election = createElection({
       access: this.#lease,

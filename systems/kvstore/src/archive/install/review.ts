@@ -1,8 +1,8 @@
 /** Whether the shards' copies make a store as they are. If not, ../rebuild.ts has to sort out their keys. Pure. */
 import type { InstallSurvey } from "@coracle/backup/archive";
 import type { Position } from "@coracle/lease-log";
-import { latestEpoch, ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { coverAllSlots } from "../../find-shards.ts";
+import { latestEpoch, ownClaims, ownSlots, type ShardRecord } from "../../shards/record.ts";
 import { describeKeys } from "../content.ts";
 
 /** `StagedCopy.details`. */
@@ -32,7 +32,8 @@ export function reviewCopies(copies: readonly CopyFacts[], running: RunningStore
 function findObstacle(copies: readonly CopyFacts[], { hasShards, others }: RunningStore): string | undefined {
   if (copies.some(({ isImporting }) => isImporting)) return "a migration from Redis was under way at that moment";
   if (copies.some(({ wouldEvict }) => wouldEvict)) return "the keys exceed maxmemory";
-  if (copies.some(({ record }) => (record !== undefined) !== hasShards)) return "the backup has another layout of shards";
+  if (copies.some(({ record }) => (record !== undefined) !== hasShards))
+    return "the backup has another layout of shards";
   if (!hasShards) return undefined;
   const records = [...copies.flatMap(({ record }) => record ?? []), ...others];
   const claims = records.flatMap((record) => record.claims);

@@ -4,16 +4,16 @@ import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { InstallJob, RemoteHistory, StageContext, StagedCopy } from "@coracle/backup/member";
-import { EMPTY } from "../../buffers.ts";
 import { replaceFile } from "@coracle/base/files";
 import { dataFileIn } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
+import { EMPTY } from "../../buffers.ts";
 import { ownSlots } from "../../shards/record.ts";
 import { isBookkeepingKey, METADATA_EDITS, metadataArguments, metadataNames } from "../../store/metadata.ts";
 import { PAGES_FORMAT } from "../../store/page-copy/pieces.ts";
 import { SizeCounter } from "../../store/size-counter.ts";
 import { openStore, type Store } from "../../store/store.ts";
-import { baseFileOf, ContentDigest } from "../content.ts";
+import { baseFileOf, ContentDigest, PAGES_FILE } from "../content.ts";
 import { installBase } from "../install-base.ts";
 import { applyEntry } from "../replay.ts";
 import type { CopyFacts } from "./review.ts";
@@ -35,20 +35,32 @@ export interface StageOptions {
   readonly evictionBytes: number;
 }
 
-export async function stageCopy(context: StageContext, history: RemoteHistory, options: StageOptions): Promise<StagedCopy> {
+export async function stageCopy(
+  context: StageContext,
+  history: RemoteHistory,
+  options: StageOptions,
+): Promise<StagedCopy> {
   const { base } = history;
   const [dir, endFile] = [join(context.dir, options.stateFolder), join(context.dir, END_FILE)];
   const file = baseFileOf(base.files);
   await mkdir(dir, { recursive: true });
-  if (base.position.index > 0 && !existsSync(dataFileIn(dir)))
-    await installBase(dir, { ...base, file, read: (offset) => history.read(file, offset) });
+  const needsBase = base.position.index > 0 && !existsSync(dataFileIn(dir));
+  const installed =
+    needsBase && (await installBase(dir, { ...base, file, read: (offset) => history.read(file, offset) }));
   const store = await openStore({ dir, writeDelayMs: WRITE_DELAY_MS });
   try {
+    const baseVersion = store.version;
     if (!existsSync(endFile)) await replaceFile(endFile, JSON.stringify(await replayRest(store, history)));
     const end = JSON.parse(await readFile(endFile, "utf8")) as Position;
     if (store.applied().index === end.index) detach(store, context.job);
     await store.flush();
-    return await describe(context, store, options);
+    // Pages are scrubbed and digested as they arrive. That holds unless the log has changed them.
+    const isAsArrived = file === PAGES_FILE && store.version === baseVersion && !store.ownership.hasHidden;
+    const { digest, keys, expired } = installed && isAsArrived ? installed : await scrubAndDigest(context, store);
+    const [position, { record }] = [store.applied(), store.ownership];
+    const wouldEvict = await exceeds(store, options.evictionBytes, context.signal);
+    const details: CopyFacts = { position, keys, expired, record, isImporting: store.isImporting, wouldEvict };
+    return { digest: `${position.epoch}:${position.index}:${digest}`, details };
   } finally {
     await store.close();
   }
@@ -81,8 +93,7 @@ function detach(store: Store, job: InstallJob): void {
   store.apply([{ epoch: epoch + 1, index: index + INDEX_GAP, command: EMPTY }]);
 }
 
-/** Scrubs the data file, and digests what it reads there. */
-async function describe({ signal, onChecked }: StageContext, store: Store, { evictionBytes }: StageOptions) {
+async function scrubAndDigest({ signal, onChecked }: StageContext, store: Store): Promise<ContentDigest> {
   const { record } = store.ownership;
   const content = new ContentDigest(record?.hasLeftovers ? ownSlots(record) : undefined);
   const { at: position, chunks, sizeBytes = 0 } = await store.snapshot("a digest", PAGES_FORMAT);
@@ -92,16 +103,15 @@ async function describe({ signal, onChecked }: StageContext, store: Store, { evi
     onChecked(Math.min(1, readBytes / sizeBytes));
     await nextTurn(undefined, { signal });
   }
-  const wouldEvict = sizeBytes > evictionBytes && (await countBytes(store, signal)) > evictionBytes;
-  const { keys, expired, digest } = content;
-  const details: CopyFacts = { position, keys, expired, record, isImporting: store.isImporting, wouldEvict };
-  return { digest: `${position.epoch}:${position.index}:${digest}`, details };
+  return content;
 }
 
-/** As `maxmemory` counts. */
-async function countBytes({ ownership: { keys, space } }: Store, signal: AbortSignal): Promise<number> {
+/** As `maxmemory` counts, which is less than the pages take. */
+async function exceeds(store: Store, maxBytes: number, signal: AbortSignal): Promise<boolean> {
+  if (store.use.sizeBytes <= maxBytes) return false;
+  const { keys, space } = store.ownership;
   const counters = [new SizeCounter(keys), new SizeCounter(space.parts, isBookkeepingKey)];
   for (const counter of counters)
     for (; !counter.isComplete; await nextTurn(undefined, { signal })) counter.advance(SLICE_ROWS);
-  return counters.reduce((sum, { bytes }) => sum + bytes, 0);
+  return counters.reduce((sum, { bytes }) => sum + bytes, 0) > maxBytes;
 }

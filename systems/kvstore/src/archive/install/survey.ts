@@ -46,7 +46,11 @@ async function askForOffer(members: Members, { endpoint, report }: Member): Prom
   }
 }
 
-function surveyOf(all: readonly Offered[], only: number | undefined, secrets: readonly string[]): InstallSurvey | Unsuited {
+function surveyOf(
+  all: readonly Offered[],
+  only: number | undefined,
+  secrets: readonly string[],
+): InstallSurvey | Unsuited {
   const chosen = all.filter(({ shard }) => shard === (only ?? shard));
   // Once a shard serves, the members that answer can tell whether anything is left to do.
   const serving = chosen.filter(({ kind }) => kind === "installed").map(({ shard }) => shard);
@@ -66,7 +70,11 @@ function surveyOf(all: readonly Offered[], only: number | undefined, secrets: re
     members: chosen.flatMap(({ id, shard, host, port }) => (port === undefined ? [] : { id, shard, host, port })),
     secrets,
     store: running.others[0]?.storeId,
-    review: (copies) => reviewCopies(copies.map(({ details }) => details as CopyFacts), running),
+    review: (copies) =>
+      reviewCopies(
+        copies.map(({ details }) => details as CopyFacts),
+        running,
+      ),
   };
 }
 
