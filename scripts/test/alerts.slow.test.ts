@@ -33,6 +33,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
       KvstoreOneCopy: { kvstore_desired_members: "3" },
       KvstoreWritesBlocked: { kvstore_writes_blocked: "1" },
       KvstoreReaderTooOld: { kvstore_oldest_reader_age_seconds: "3000+60" },
+      KvstoreStarved: { kvstore_cpu_wait_seconds_total: "0+40" },
       KvstoreFailovers: { kvstore_promotions_total: "0+1" },
     },
   },
@@ -44,6 +45,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
       WhitewaterNoLeader: { whitewater_is_leader: "0" },
       WhitewaterNoMajorityToSpare: { whitewater_inactive_members: "1" },
       WhitewaterDataMissing: { whitewater_data_missing: "1" },
+      WhitewaterStarved: { whitewater_cpu_wait_seconds_total: "0+40" },
       WhitewaterElections: { whitewater_elections_total: "0+1" },
     },
   },
@@ -78,6 +80,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
     },
     faults: {
       MojaveStandsStill: { mojave_block_age_seconds: "99" },
+      MojaveStarved: { mojave_cpu_wait_seconds_total: "0+40" },
       MojaveLeadersChange: { mojave_terms_total: "0+1" },
     },
   },

@@ -24,6 +24,7 @@ import { type Release, releaseLine, releasesOf } from "./releases.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
+import { starvedWarnings } from "./starved.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
 import {
@@ -158,6 +159,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
       ...(await restoreJobWarnings(deployment)),
       ...listedIn(pods, "warnings"),
       ...metricWarnings,
+      ...starvedWarnings(data),
       ...witnessWarnings(witnesses),
       ...spreadWarnings,
       ...(hasLeader === false && !dataLoss ? await staleLeaseWarnings(deployment, found, clusterRef) : []),

@@ -102,6 +102,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The primary changed more than three times in 15 minutes."
           action: "Look for restarts, slow disks (kvstore_commit_seconds) and a Kubernetes API that answers late."
           runbook: docs/guides/kvstore-troubleshooting.md#kvstorefailovers
+      - alert: KvstoreStarved
+        expr: max by (namespace, installation, pod) (rate(kvstore_cpu_wait_seconds_total[5m])) > 0.5
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: {{ $labels.pod }} waits for a core more than half of the time."
+          action: "Raise its CPU request or limit, or move it to a node with free cores: kubectl -n {{ $labels.namespace }} top pod {{ $labels.pod }}."
+          runbook: docs/guides/busy-nodes.md#a-member-is-starved
       - alert: KvstoreSlowMember
         expr: max by (namespace, installation, member, cause) (kvstore_slow_member) > 0
         for: 5m

@@ -62,6 +62,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: One sequencer alone has every block. Without its disk they are lost."
           action: "kubectl -n {{ $labels.namespace }} get pods -l app={{ or $labels.installation `mojave` }}-sequencer: bring the other one back. It copies what it lacks by itself."
           runbook: docs/guides/mojave-troubleshooting.md#mojaveunprotected
+      - alert: MojaveStarved
+        expr: max by (namespace, installation, pod) (rate(mojave_cpu_wait_seconds_total[5m])) > 0.5
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: {{ $labels.pod }} waits for a core more than half of the time."
+          action: "Raise its CPU request or limit, or move it to a node with free cores: kubectl -n {{ $labels.namespace }} top pod {{ $labels.pod }}."
+          runbook: docs/guides/busy-nodes.md#a-member-is-starved
       - alert: MojaveSlowMember
         expr: max by (namespace, installation, member, cause) (mojave_slow_member) > 0
         for: 5m

@@ -61,6 +61,14 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: More than five elections in 15 minutes."
           action: "Look for slow disks (whitewater_append_seconds), starved pods, or an ELECTION_MS that is too short for the network."
           runbook: docs/guides/whitewater-troubleshooting.md#whitewaterelections
+      - alert: WhitewaterStarved
+        expr: max by (namespace, installation, pod) (rate(whitewater_cpu_wait_seconds_total[5m])) > 0.5
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: {{ $labels.pod }} waits for a core more than half of the time."
+          action: "Raise its CPU request or limit, or move it to a node with free cores: kubectl -n {{ $labels.namespace }} top pod {{ $labels.pod }}."
+          runbook: docs/guides/busy-nodes.md#a-member-is-starved
       - alert: WhitewaterSlowMember
         expr: max by (namespace, installation, member, cause) (whitewater_slow_member) > 0
         for: 5m

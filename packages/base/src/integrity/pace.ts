@@ -14,13 +14,14 @@ const SLICE_MS = 4;
 const MAX_PAUSE_MS = 3000;
 
 /** `share` is above 0 and at most 1. With 1, it only lets the event loop run. Rejects with the signal's reason. */
-export function createPace(share: number, signal?: AbortSignal, onProgress?: (progress: number) => void): Pace {
+export function createPace(share: number | (() => number), signal?: AbortSignal, onProgress?: (progress: number) => void): Pace {
   let resumedAt = performance.now();
   return async (progress) => {
     if (progress !== undefined) onProgress?.(progress);
     const workedMs = performance.now() - resumedAt;
     if (workedMs >= SLICE_MS) {
-      await (share < 1 ? pause(Math.min(workedMs / share - workedMs, MAX_PAUSE_MS), signal) : setImmediate());
+      const allowed = typeof share === "number" ? share : share();
+      await (allowed < 1 ? pause(Math.min(workedMs / allowed - workedMs, MAX_PAUSE_MS), signal) : setImmediate());
       resumedAt = performance.now();
     }
     signal?.throwIfAborted();

@@ -40,6 +40,8 @@ export interface IntegrityReport {
   readonly problem?: IntegrityProblem | undefined;
   /** Sentences about this member for an operator, such as why it can't lead. */
   readonly warnings?: readonly string[] | undefined;
+  /** The share of the last 30 s in which it waited for a core. Absent if it has measured no wait. */
+  readonly cpuWaitShare?: number | undefined;
   /** Only in systems whose members elect their leader by majority. */
   readonly election?: ElectionReport | undefined;
   /** How much has arrived of the last copy of another member's data, in this run. Not all systems tell. */

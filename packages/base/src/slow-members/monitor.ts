@@ -30,6 +30,8 @@ const LAG_SAMPLES = 5;
 const TIMER_MS = 1;
 /** A timer waits for half a turn of a busy event loop on average, and a probe for up to two. */
 const LAG_FACTOR = 4;
+/** A starved process may wait this long for a core during a probe, although its last timers came in time. */
+const STARVED_LAG_MS = 2000;
 
 export interface MonitorPorts {
   readonly id: string;
@@ -39,6 +41,8 @@ export interface MonitorPorts {
   sync(done: (isSynced: boolean) => void): void;
   /** Calls the peer's `answer`. `done` gets undefined if that fails, and need not be called. */
   ping(peer: string, own: Latencies, done: (theirs: Latencies | undefined) => void): void;
+  /** Whether this process is short of CPU time now. */
+  isStarved?(): boolean;
   onVerdicts?(verdicts: Verdicts, before: Verdicts): void;
 }
 
@@ -115,7 +119,8 @@ export class LatencyMonitor {
       const ms = lowerMedian(peer.samples);
       if (ms !== undefined) roundTripMs[id] = ms;
     }
-    const lagMs = Math.max(LAG_FACTOR * (lowerMedian(this.#lags) ?? 0), ...this.#lags.slice(0, PROBE_SAMPLES));
+    const timersMs = Math.max(LAG_FACTOR * (lowerMedian(this.#lags) ?? 0), ...this.#lags.slice(0, PROBE_SAMPLES));
+    const lagMs = Math.max(timersMs, this.#ports.isStarved?.() ? STARVED_LAG_MS : 0);
     this.#own = { syncMs: lowerMedian(this.#syncs), roundTripMs, lagMs };
   }
 

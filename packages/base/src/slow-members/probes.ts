@@ -4,6 +4,7 @@
  */
 import { constants, type FileHandle, open, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { cpuPressure } from "../cpu-pressure.ts";
 import { describeSlow, type Latencies, type Verdicts } from "./judge.ts";
 import { LatencyMonitor, type MonitorPorts } from "./monitor.ts";
 
@@ -37,6 +38,7 @@ export class LatencyProbes {
         this.#syncing = this.#sync().then(done);
       },
       ping: (peer, own, done) => void this.#ping(peer, own).then(done, () => done(undefined)),
+      isStarved: () => cpuPressure.isStarved,
       onVerdicts: (verdicts, before) => this.#logChanges(verdicts, before),
     });
   }

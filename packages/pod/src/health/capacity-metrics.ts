@@ -6,6 +6,7 @@ import { diskSpace } from "@coracle/base/disk";
 import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import { Gauge, type Registry } from "prom-client";
 import { withDeadline } from "../deadline.ts";
+import { registerCpuWaitMetric } from "./cpu-metric.ts";
 
 /** Returns the used share of a resource, where 1 is full. If it fails or gives no finite number, there is no sample. */
 export type UsedRatio = () => number | undefined | Promise<number | undefined>;
@@ -24,8 +25,12 @@ const TIMEOUT_MS = 1000;
 /** V8's limit includes the young generation, which can't hold lasting data. It takes about this much, or a fifth. */
 const YOUNG_GENERATION_BYTES = 48 << 20;
 
-/** Exports `PREFIX_capacity_used_ratio` for the resources `disk`, `heap`, `memory`, and those given. */
+/**
+ * Exports `PREFIX_capacity_used_ratio` for the resources `disk`, `heap`, `memory`, and those given, and
+ * `PREFIX_cpu_wait_seconds_total`.
+ */
 export function registerCapacityMetrics(registry: Registry, { prefix, dataDir, resources }: CapacityOptions): void {
+  registerCpuWaitMetric(registry, prefix);
   const disk: UsedRatio = () => (dataDir === undefined ? undefined : diskRatio(dataDir));
   const all = Object.entries({ disk, heap: heapRatio, memory: memoryRatio, ...resources });
   new Gauge({

@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { messageOf } from "@coracle/base";
 import { pause } from "@coracle/base/async";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { createPace, damageIn, INTEGRITY_PATH, type IntegrityReport, VERIFY_PATH } from "@coracle/base/integrity";
 import { onReaderEnded } from "@coracle/base/readers";
 import { registerIntegrityMetrics } from "./metrics.ts";
@@ -10,6 +11,8 @@ import type { IntegrityMonitor, IntegrityOptions } from "./types.ts";
 
 /** A follower also digests for its leader, at the same pace. Both together stay under 2 % of a core. */
 const BACKGROUND_SHARE = 0.008;
+/** Of the time in which this member can run. A share of a whole core would be much of what a starved one gets. */
+const backgroundShare = (): number => BACKGROUND_SHARE * Math.max(0.1, 1 - cpuPressure.recent);
 /** A requested check leaves clients a third of the thread. */
 const REQUESTED_SHARE = 2 / 3;
 
@@ -75,6 +78,7 @@ class Monitor implements IntegrityMonitor {
       run: this.#run,
       problem: source.problem(),
       warnings: source.warnings?.(),
+      cpuWaitShare: cpuPressure.sustained || undefined,
       election: source.election?.(),
       copiedBytes: source.copiedBytes?.(),
       copyTotalBytes: source.copyTotalBytes?.(),
@@ -109,7 +113,7 @@ class Monitor implements IntegrityMonitor {
       return;
     }
     this.#progress = 0;
-    const pace = createPace(this.#isServingRequest ? REQUESTED_SHARE : BACKGROUND_SHARE, signal, (progress) => {
+    const pace = createPace(this.#isServingRequest ? REQUESTED_SHARE : backgroundShare, signal, (progress) => {
       this.#progress = progress;
     });
     try {

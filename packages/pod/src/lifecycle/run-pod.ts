@@ -9,6 +9,7 @@
  */
 import { defined } from "@coracle/base";
 import { pause } from "@coracle/base/async";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { withDeadline } from "../deadline.ts";
 import { messageOf, PodError } from "../errors.ts";
 import type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./types.ts";
@@ -61,7 +62,9 @@ class Pod implements PodRuntime {
       throw error;
     }
     this.#isStarted = true;
-    if (!this.signal.aborted) this.#options.health?.hold(undefined);
+    if (this.signal.aborted) return;
+    this.#options.health?.hold(undefined);
+    cpuPressure.watch(this.signal);
   }
 
   supervise(name: string, task: (signal: AbortSignal) => Promise<void>): void {

@@ -1,6 +1,7 @@
 /** Socket helpers that the Redis port and the Sentinel port share. */
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
+import { acceptInBatches } from "@coracle/base/accept";
 import { KvStoreError } from "../errors.ts";
 
 const LINGER_MS = 1000;
@@ -13,9 +14,10 @@ export const DROPPED = new KvStoreError("closed", "The server has dropped the co
 
 /** Resolves with the port. */
 export function listen(server: Server, host: string, port: number): Promise<number> {
+  acceptInBatches(server);
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen({ host, port, backlog: 511 }, () => {
+    server.listen({ host, port }, () => {
       const address = server.address();
       resolve(typeof address === "object" && address ? address.port : 0);
     });

@@ -11,6 +11,8 @@ export interface EtcdContext {
   readonly raft: EtcdRaft;
   /** Without `revision`, uses the store's present one. */
   readonly header: (revision?: number) => Header;
+  /** Cheaper than `raft.status()`. */
+  readonly hasLeader: () => boolean;
   readonly clientUrls: (member: Member) => readonly string[];
   readonly maxRequestBytes: number;
   readonly maxWatches: number;

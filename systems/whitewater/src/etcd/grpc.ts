@@ -57,11 +57,11 @@ export const unary = <Q, A>(
 export const unaryLarge = <Q, A>(
   request: Message<Q>,
   answer: Message<A>,
-  run: (request: Q, encoded: Buffer) => Promise<Buffer | LargeResponse>,
+  run: (request: Q, encoded: Buffer, context: CallContext) => Promise<Buffer | LargeResponse>,
 ): Unary => ({
   request: request as Message<unknown>,
   answer: answer as Message<unknown>,
-  run: async (body) => run(request.decode(body, MAX_MESSAGES), body),
+  run: async (body, context) => run(request.decode(body, MAX_MESSAGES), body, context),
 });
 
 /** Messages within one request: more than the largest transaction has, and few enough to be decoded at once. */

@@ -9,6 +9,7 @@ import {
   type TlsOptions,
 } from "node:tls";
 import { residentBytes } from "@coracle/base";
+import { acceptInBatches } from "@coracle/base/accept";
 import { type RequestGuard, requestGuard, type SourceCheck, trustedNetworks } from "@coracle/pod";
 import type { Member } from "@coracle/raft";
 import type { Auth } from "../auth/auth.ts";
@@ -143,6 +144,7 @@ export async function serveEtcd(options: ServeEtcdOptions): Promise<EtcdServer> 
   server.maxConnections = maxConnections + MAX_DRAINING_CONNECTIONS;
   tlsServer?.on("tlsClientError", (_error, socket) => socket.destroy());
   const closeSockets = trackSockets(server);
+  acceptInBatches(server);
   await listen(server, options);
   const address = server.address();
 
@@ -216,10 +218,12 @@ export const methodsOf = (context: EtcdContext): Methods =>
 function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: (error: unknown) => void) {
   const { kv, raft, clientUrls = defaultClientUrls, maxWatches = 100_000 } = options;
   const { progressIntervalMs = 600_000, leaderlessMs = 3000, metrics = memoryMetric } = options;
-  const { id, clusterId, term } = raft.status();
+  const { id, clusterId, term, leader } = raft.status();
   let raftTerm = term;
+  let hasLeader = leader !== undefined;
   const release = raft.subscribe((status) => {
     raftTerm = status.term;
+    hasLeader = status.leader !== undefined;
   });
   const memberId = idOf(id);
   const cluster = idOf(clusterId);
@@ -233,6 +237,7 @@ function contextOf(options: ServeEtcdOptions, maxRequestBytes: number, onFault: 
     kv,
     raft,
     header,
+    hasLeader: () => hasLeader,
     clientUrls,
     maxRequestBytes,
     maxWatches,

@@ -1,4 +1,5 @@
 /** The HTTP server, one port for clients, health probes and peers. Peers upgrade connections to Raft's protocol. */
+import { acceptInBatches } from "@coracle/base/accept";
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
@@ -82,6 +83,7 @@ class Listener implements HttpServer {
       maxHeaderSize: MAX_HEAD_BYTES,
     };
     this.#server = tls ? this.#createTlsServer(tls, http) : createServer(http);
+    acceptInBatches(this.#server);
     this.#closeSockets = trackSockets(this.#server);
     this.#server.maxConnections = limits.maxConnections;
     this.#server.on("request", (request, response) => void this.#handle(request, response));

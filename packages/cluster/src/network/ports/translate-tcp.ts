@@ -64,7 +64,8 @@ export function translateTcp(findMap: FindMap): void {
     listen(this: TcpHandle, backlog: number): number {
       const binding = bindings.get(this);
       const status = listen.call(this, backlog);
-      if (!binding || status !== 0) return status;
+      // A second call only changes the backlog.
+      if (!binding || status !== 0 || unregisterOnClose.has(this)) return status;
       const { map, virtual, port } = binding;
       const accept = this.onconnection;
       this.onconnection = function (this: TcpHandle, outcome: number, client?: TcpHandle): void {

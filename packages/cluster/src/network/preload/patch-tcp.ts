@@ -23,6 +23,7 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
   const bound = patchBind(prototype, podIp);
   const connections = new Connections(guard, new Blackholes(prototype));
   const { connect, connect6, listen } = prototype;
+  const listening = new WeakSet<TcpHandle>();
   const connectTo = function (this: TcpHandle, request: ConnectRequest, peer: string, port: number): number {
     const flow: Flow = { direction: "egress", peer, port, protocol: "TCP" };
     const attempt = (): number | undefined => {
@@ -46,6 +47,9 @@ export function patchTcp(podIp: string, guard: PolicyGuard): void {
         : connect6.call(this, request, address, port);
     },
     listen(this: TcpHandle, backlog: number): number {
+      // A second call only changes the backlog.
+      if (listening.has(this)) return listen.call(this, backlog);
+      listening.add(this);
       const accept = this.onconnection;
       this.onconnection = function (this: TcpHandle, status: number, client?: TcpHandle): void {
         const flow = client && incoming(client);

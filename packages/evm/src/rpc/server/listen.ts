@@ -4,6 +4,7 @@ import { createServer, type Server, STATUS_CODES } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { Duplex } from "node:stream";
+import { acceptInBatches } from "@coracle/base/accept";
 import { trustedNetworks } from "@coracle/base/request-guard";
 import { WebSocketServer } from "ws";
 import type { RpcLimits } from "../limits.ts";
@@ -86,6 +87,7 @@ export async function listen(
       closeFastPath();
     });
   };
+  acceptInBatches(server);
   await once(server.listen(port, host), "listening");
   return { host, port: (server.address() as AddressInfo).port, close };
 }

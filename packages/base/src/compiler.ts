@@ -1,0 +1,33 @@
+/**
+ * Sets how soon V8 optimizes a function. Its compiler has threads of its own, but they share the container's CPU time,
+ * and take half of it while the code is cold. That soon pays, so it is held back only for a while.
+ */
+import { setFlagsFromString } from "node:v8";
+
+/** Node.js 20 counts the bytecode that a function has run. Later versions count calls, and have a cheaper tier before. */
+const THRESHOLD = process.versions.node.startsWith("20.")
+  ? { flag: "--interrupt-budget", soon: 16_000, usual: 67_584, late: 400_000 }
+  : { flag: "--invocation-count-for-turbofan", soon: 3000, usual: 3000, late: 18_000 };
+
+const holders = new Set<object>();
+let [unheld, current] = [THRESHOLD.usual, THRESHOLD.usual];
+
+function update(): void {
+  const wanted = holders.size > 0 ? THRESHOLD.late : unheld;
+  if (wanted === current || process.execArgv.some((flag) => flag.startsWith(`${THRESHOLD.flag}=`))) return;
+  current = wanted;
+  setFlagsFromString(`${THRESHOLD.flag}=${wanted}`);
+}
+
+/** For a process whose hot code runs only once for each batch. It lasts. */
+export function optimizeSooner(): void {
+  unheld = THRESHOLD.soon;
+  update();
+}
+
+/** While anybody holds it back, only the hottest functions are optimized. */
+export function holdBackCompiler(holder: object, isHeld: boolean): void {
+  if (isHeld) holders.add(holder);
+  else holders.delete(holder);
+  update();
+}

@@ -1,0 +1,87 @@
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { acceptInBatches } from "../src/accept.ts";
+
+async function start(onSocket: (socket: Socket) => void) {
+  const server = createServer((socket) => onSocket(socket.resume()));
+  acceptInBatches(server);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  /** Each client sends its number and closes. All are in the kernel's queue before the server's next turn. */
+  const storm = (count: number) =>
+    Promise.all(
+      Array.from({ length: count }, (_, n) => {
+        const client = connect(server.address().port, "127.0.0.1").on("error", () => {});
+        return new Promise((resolve) => client.resume().end(`${n}`).on("close", resolve));
+      }),
+    );
+  return { server, storm, listen: vi.spyOn(server._handle, "listen") };
+}
+
+vi.mock("node:v8", async (original) => ({ ...(await original()), setFlagsFromString: vi.fn() }));
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
+  return () => vi.useRealTimers();
+});
+
+it("sets up waiting connections together and in order, also those whose clients have closed", async () => {
+  const received: number[] = [];
+  const batches: number[] = [];
+  let [accepted, inThisTurn] = [0, 0];
+  const { storm } = await start((socket) => {
+    const position = accepted++;
+    if (inThisTurn++ === 0)
+      queueMicrotask(() => {
+        batches.push(inThisTurn);
+        inThisTurn = 0;
+      });
+    socket.on("data", (chunk) => {
+      received[position] = Number(chunk);
+    });
+  });
+  await storm(70);
+  expect(batches).toEqual([32, 32, 6]);
+  expect(received).toEqual([...Array(70).keys()]);
+});
+
+it("gathers for no longer than a tenth of a second if turns are long", async () => {
+  const onSocket = vi.fn();
+  const { storm } = await start(onSocket);
+  const closed = storm(15);
+  for (let turn = 0; turn < 6; turn++) await nextTurn(vi.advanceTimersByTime(100));
+  expect(onSocket).toHaveBeenCalled();
+  await closed;
+});
+
+it("shortens the kernel's queue and holds back the compiler while connections wait long", async () => {
+  vi.spyOn(process, "execArgv", "get").mockReturnValue([]);
+  const { storm, listen } = await start(() => vi.advanceTimersByTime(20));
+  await storm(32);
+  expect(listen.mock.calls).toEqual([[8]]);
+  expect(listen).toHaveLastReturnedWith(0);
+  vi.runAllTimers();
+  expect(listen.mock.calls.flat()).toEqual([8, 16, 32, 64, 128, 256, 511]);
+  const [held, restored] = setFlagsFromString.mock.calls.map(([flag]) => Number(flag.split("=")[1]));
+  expect(held).toBeGreaterThan(restored);
+  await storm(1);
+});
+
+it("leaves the queue alone after a pause in which only a few clients came", async () => {
+  const { storm, listen } = await start(() => vi.advanceTimersByTime(5000));
+  await storm(3);
+  expect(listen).not.toHaveBeenCalled();
+});
+
+it("closes the gathered connections of a server that has closed", async () => {
+  const onSocket = vi.fn();
+  const { server, storm } = await start(onSocket);
+  const closed = storm(20);
+  for (let turn = 0; turn < 3; turn++) await nextTurn();
+  server.close();
+  await closed;
+  expect(onSocket).not.toHaveBeenCalled();
+});
