@@ -7,6 +7,7 @@
  */
 
 import { Worker } from "node:worker_threads";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { compiledUrl } from "@coracle/base/threads";
 import { WireError } from "./errors.ts";
 import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
@@ -33,6 +34,8 @@ export interface BusyThreadUpdate {
   readonly peers: readonly WirePeer[];
   readonly secrets: readonly string[];
   readonly isRequired: boolean;
+  /** Whether to connect before a tick is late. A starved process may be replaced before its handshakes are done. */
+  readonly staysConnected?: boolean;
 }
 
 export class BusySignal {
@@ -83,7 +86,7 @@ export class BusySignal {
     this.#refreshedAt = sharedNow();
     const proof = this.#proof();
     if (!this.#worker || !proof) return;
-    const update: BusyThreadUpdate = { peers: this.#peers, ...proof };
+    const update: BusyThreadUpdate = { peers: this.#peers, ...proof, staysConnected: cpuPressure.isStarved };
     const text = JSON.stringify(update);
     if (text !== this.#lastPostedJson) this.#worker.postMessage(update);
     this.#lastPostedJson = text;

@@ -11,7 +11,7 @@ const NOTHING = new Uint8Array(0);
 
 const { protocol, cluster, id, tls, busy, hasProof, dueAt } = workerData as BusyThreadData;
 let config: BusyThreadUpdate = { peers: [], secrets: [], isRequired: true };
-let signalledAt = Number.NEGATIVE_INFINITY;
+let neededAt = Number.NEGATIVE_INFINITY;
 
 const endpoint = createEndpoint({
   protocol,
@@ -46,16 +46,17 @@ function signal(peer: string): void {
 }
 
 function check(): void {
-  if (isBusy()) {
-    signalledAt = performance.now();
+  if (isBusy() || config.staysConnected) {
+    neededAt = performance.now();
     endpoint.setPeers(config.peers);
-    for (const peer of config.peers) signal(peer.id);
-  } else if (performance.now() - signalledAt > LINGER_MS) endpoint.setPeers([]);
+    if (isBusy()) for (const peer of config.peers) signal(peer.id);
+  } else if (performance.now() - neededAt > LINGER_MS) endpoint.setPeers([]);
   const untilLateMs = busy.everyMs - lateMs();
   setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
 parentPort?.on("message", (update: BusyThreadUpdate) => {
   config = update;
+  if (config.staysConnected) endpoint.setPeers(config.peers);
 });
 check();

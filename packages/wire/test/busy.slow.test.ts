@@ -14,7 +14,14 @@ import(wire).then(({ createEndpoint }) => {
   endpoint.expectTurn(600_000);
   const peers = [{ id: "b", host: "127.0.0.1", port }];
   endpoint.setPeers(peers);
-  parentPort.on("message", (next) => {
+  parentPort.on("message", async (next) => {
+    if (next === "starve") {
+      const { cpuPressure } = await import(new URL("../../base/dist/cpu-pressure.js", wire));
+      for (const ms of [0, 5000]) cpuPressure.record(ms, ms);
+      // Only a refusal shows the other side that the thread connects.
+      secret = "wrong";
+      return endpoint.setPeers(peers);
+    }
     if (next === "miss a turn") return endpoint.expectTurn(10);
     secret = next;
     endpoint.setPeers(peers);
@@ -61,7 +68,14 @@ async function pair(limits: WireOptions["limits"] = {}) {
     Atomics.notify(gate, 0);
   };
   const missTurn = () => a.postMessage("miss a turn");
-  return { seen, secrets, missTurn, block: (secret = "old") => a.postMessage(secret), goOn };
+  return {
+    seen,
+    secrets,
+    missTurn,
+    starve: () => a.postMessage("starve"),
+    block: (secret = "old") => a.postMessage(secret),
+    goOn,
+  };
 }
 
 it("a peer with a blocked event loop signals that it is busy, and outlasts the idle timeout", async () => {
@@ -91,6 +105,12 @@ it("a busy signal with a wrong secret is refused", async () => {
   block("wrong");
   await expect.poll(() => seen).toContain("refused");
   expect(seen).not.toContain("busy a");
+});
+
+it("a starved peer connects for its signals before any turn is late", async () => {
+  const { seen, starve } = await pair();
+  starve();
+  await expect.poll(() => seen).toContain("refused");
 });
 
 it("the option `busy` needs a module for a custom `connect`", () => {
