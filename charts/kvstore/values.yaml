@@ -120,7 +120,7 @@ persistence:
 # Of each member.
 resources:
   requests:
-    cpu: 100m
+    cpu: 250m
     memory: 256Mi
   limits:
     cpu: "2"

@@ -61,7 +61,7 @@ persistence:
 # Of each member.
 resources:
   requests:
-    cpu: 100m
+    cpu: 200m
     memory: 256Mi
   limits:
     cpu: "2"

@@ -285,7 +285,7 @@ spec:
             failureThreshold: 2
           resources:
             requests:
-              cpu: 100m
+              cpu: 250m
               memory: 256Mi
             limits:
               cpu: "2"

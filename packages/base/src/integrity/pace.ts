@@ -14,7 +14,11 @@ const SLICE_MS = 4;
 const MAX_PAUSE_MS = 3000;
 
 /** `share` is above 0 and at most 1. With 1, it only lets the event loop run. Rejects with the signal's reason. */
-export function createPace(share: number | (() => number), signal?: AbortSignal, onProgress?: (progress: number) => void): Pace {
+export function createPace(
+  share: number | (() => number),
+  signal?: AbortSignal,
+  onProgress?: (progress: number) => void,
+): Pace {
   let resumedAt = performance.now();
   return async (progress) => {
     if (progress !== undefined) onProgress?.(progress);

@@ -8,13 +8,19 @@ import { lostMajorityLines, salvageCommands } from "./lost-majority.ts";
 
 /** Only `member` is set if the pod did not answer. */
 export type DataStatus = Pick<IntegrityReport, "member"> &
-  Partial<Pick<IntegrityReport, "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings" | "election" | "cpuWaitShare">>;
+  Partial<
+    Pick<
+      IntegrityReport,
+      "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings" | "election" | "cpuWaitShare"
+    >
+  >;
 
 export const dataStatusOf = (kube: KubeClient, pods: readonly DataPod[]): Promise<DataStatus[]> =>
   Promise.all(
     pods.map(async ({ pod, port }) => {
       const answer = await getFromPod(kube, pod, port, INTEGRITY_PATH).catch(() => undefined);
-      const { problem, intactAgoMs, repairs, lastRepair, warnings, election, cpuWaitShare } = (answer ?? {}) as IntegrityReport;
+      const { problem, intactAgoMs, repairs, lastRepair, warnings, election, cpuWaitShare } = (answer ??
+        {}) as IntegrityReport;
       return { member: nameOf(pod), problem, intactAgoMs, repairs, lastRepair, warnings, election, cpuWaitShare };
     }),
   );

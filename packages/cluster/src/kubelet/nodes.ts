@@ -11,8 +11,11 @@ import type { Stored } from "../machinery/types.ts";
 import { tryReadFile } from "./host-files.ts";
 import type { KubeletOptions, KubeletTiming } from "./options.ts";
 
-/** `cpus()` is empty without /proc. */
-export const cpuCount = (): number => cpus().length || availableParallelism();
+/** Requests are sized for production, and reserve nothing here. They should not keep pods off a small machine. */
+const MIN_CPUS = 8;
+
+/** The cores that a node offers. `cpus()` is empty without /proc. */
+export const cpuCount = (): number => Math.max(MIN_CPUS, cpus().length || availableParallelism());
 
 export interface RegisteredNodes {
   /** Stops renewing the node's Lease. */

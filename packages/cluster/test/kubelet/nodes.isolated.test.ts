@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { expect, it, vi } from "vitest";
 import { startNodes } from "../../src/kubelet/nodes.ts";
 import { defaultTiming } from "../../src/kubelet/options.ts";
@@ -5,13 +6,21 @@ import { systemClock as clock } from "../../src/machinery/clock.ts";
 import { openRegistry } from "../../src/machinery/open-registry.ts";
 import { testPlan } from "../apiserver/fixture.ts";
 
-vi.mock("node:os", async (original) => ({ ...(await original()), cpus: () => [], availableParallelism: () => 3 }));
+vi.mock("node:os", async (original) => ({
+  ...(await original()),
+  cpus: () => [],
+  availableParallelism: vi.fn(() => 2),
+}));
 
-it("a node has the available cores as its capacity if the list of CPUs is empty, as without /proc", async () => {
+it.each([
+  [12, "12"],
+  [2, "8"],
+])("with %i available cores and no list of CPUs, as without /proc, a node offers %s", async (cores, cpu) => {
+  availableParallelism.mockReturnValue(cores);
   const registry = await openRegistry({ plan: testPlan });
   const recordEvent = () => undefined;
   const nodes = await startNodes({ registry, plan: testPlan, clock, nodes: ["a"], recordEvent }, defaultTiming);
-  expect(registry.get("nodes", "", "a")?.status).toMatchObject({ capacity: { cpu: "3" }, allocatable: { cpu: "3" } });
+  expect(registry.get("nodes", "", "a")?.status).toMatchObject({ capacity: { cpu }, allocatable: { cpu } });
   nodes.stop();
   await registry.close();
 });

@@ -1,10 +1,11 @@
 /** The HTTP server, one port for clients, health probes and peers. Peers upgrade connections to Raft's protocol. */
-import { acceptInBatches } from "@coracle/base/accept";
+
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
+import { acceptInBatches } from "@coracle/base/accept";
 import { type Logger, type RequestGuard, type SourceCheck, trustedNetworks } from "@coracle/pod";
 import { tokenIn } from "../auth/caller.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
