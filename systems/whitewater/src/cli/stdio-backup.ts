@@ -9,7 +9,7 @@ import type { BackupFormat } from "../kv/backup.ts";
 import { open, readResponse, type Target } from "./client.ts";
 import { responseError } from "./http-response.ts";
 import { type RestoreResult, type RestoreSettings, restore } from "./restore.ts";
-import { snapshotPath } from "./snapshot.ts";
+import { snapshotBody, snapshotPath } from "./snapshot.ts";
 
 /**
  * Writes a snapshot to `output`. The reader must check the checksum at the end, as `restore` does. Rejects if no member
@@ -21,7 +21,7 @@ export async function saveTo(target: Target, output: Writable, format: BackupFor
     const response = await open(target, endpoint, { path: snapshotPath(format) }).catch((error: unknown) => {
       failure = error;
     });
-    if (response?.statusCode === 200) return pipeline(response, output, { end: false });
+    if (response?.statusCode === 200) return pipeline(snapshotBody(target, response), output, { end: false });
     if (response) failure = responseError(await readResponse(endpoint, response));
   }
   throw failure;

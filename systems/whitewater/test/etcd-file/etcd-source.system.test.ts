@@ -15,7 +15,8 @@ async function saved(source) {
   const file = join(dir, "snapshot");
   await writeFile(file, snapshotOf({ timeoutMs: 10_000, ...source }));
   await checkFile(file);
-  return summaryOf(file);
+  const { revision, keys } = await summaryOf(file);
+  return { revision, keys };
 }
 
 it("a snapshot of a running server is complete, also with values of 1 MB", async () => {

@@ -187,7 +187,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("migration between 
     const status = JSON.parse(await control(server.port, "snapshot", "status", file("ours"), "-w", "json"));
     const expected = await seen(server.port);
     expect(status).toMatchObject({ revision: Number(expected.revision) });
-    expect(await summaryOf(file("ours"))).toEqual({
+    expect(await summaryOf(file("ours"))).toMatchObject({
       revision: server.kv.status().revision,
       keys: server.kv.status().keys,
     });
