@@ -16,17 +16,13 @@ export interface RoomFindings {
 
 const ASK_TIMEOUT_MS = 10_000;
 
-type RoleReply = readonly [role: Buffer, offset: number, replicas: readonly (readonly Buffer[])[]];
-
 /** `client` is connected to the primary. */
 export async function checkRoom(client: Client, target: Target, neededBytes: number): Promise<RoomFindings> {
-  const [statusReply, roleReply] = await client.callAll([["STATUS"], ["ROLE"]]);
-  const primary = jsonIn<MemberStatus>(statusReply);
-  const [role, , addresses] = roleReply as unknown as RoleReply;
-  const asked = (String(role) === "master" ? addresses : []).map(async ([host, port]) => {
-    const replica = { ...target, host: String(host), port: Number(port), isAnnounced: true };
+  const primary = jsonIn<MemberStatus>(await client.call("STATUS"));
+  const asked = (primary.replicaAddresses ?? []).map(({ id, host, port }) => {
+    const replica = { ...target, host: target.tunnel ? id : host, port, isAnnounced: true };
     return readStatus({ ...replica, timeoutMs: ASK_TIMEOUT_MS }).then(
-      (status) => [{ replica, status }],
+      (status) => (status.id === id ? [{ replica, status }] : []),
       () => [],
     );
   });
@@ -38,7 +34,7 @@ export async function checkRoom(client: Client, target: Target, neededBytes: num
   return {
     risks: roomRisks(members, neededBytes),
     notes: unknown.map(
-      ({ id }) => `The room of ${id} was not checked: it does not answer, or runs an earlier release.`,
+      ({ id }) => `The room of ${id} was not checked: it does not answer, or not all members are upgraded.`,
     ),
     presentBytes: primary.room?.liveBytes ?? 0,
     replicas: answers.map(({ replica }) => replica),

@@ -28,14 +28,14 @@ export interface WaitOptions {
 /** Begins `attempt` again while it fails for a reason that usually passes, until it has sent nothing for `waitMs`. */
 export function onceAvailable<T>({ waitMs, progress }: WaitOptions, attempt: () => Promise<T>): Promise<T> {
   const knownWaitMs = waitMs ?? (process.env.KUBERNETES_SERVICE_HOST ? WAIT_IN_POD_MS : undefined);
+  // At a terminal, a store that can't be reached at all more likely has another address.
+  const mayWait = (): boolean => !progress.signal?.aborted && (knownWaitMs !== undefined || progress.storedParts > 0);
   return retry(
     {
       retryMs: knownWaitMs ?? WAIT_TO_RESUME_MS,
       pauseMs: PAUSE_MS,
-      signal: progress.signal,
       workDone: () => progress.storedParts,
-      // At a terminal, a store that can't be reached at all more likely has another address.
-      isRepeated: (error) => (knownWaitMs !== undefined || progress.storedParts > 0) && isRepeated(error),
+      isRepeated: (error) => mayWait() && isRepeated(error),
       onRetry: (error) => progress.begin(`waiting for kvstore: ${messageOf(reasonOf(error))}`),
     },
     attempt,

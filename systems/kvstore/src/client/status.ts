@@ -13,6 +13,8 @@ export type MemberStatus = Omit<LogStatus, "staleMs"> & {
   readonly usedBytes?: number;
   /** For a restore (server/restore-room.ts). Absent before 0.4.0. */
   readonly room?: DiskRoom & { readonly liveBytes: number };
+  /** Absent before 0.4.0. */
+  readonly replicaAddresses?: readonly { readonly id: string; readonly host: string; readonly port: number }[];
   /** Of a restore that can be resumed (backup/upload.ts). */
   readonly uploadMark?: string;
   readonly isImporting?: true;

@@ -16,8 +16,11 @@ export function restoreRoomOf({ disk, store }: Member): RestoreRoom {
   return { availableBytes: availableBytes + stagingBytes, volumeBytes, liveBytes: usedBytesOf(use) - stagingBytes };
 }
 
-/** For a backup of the present keys. It errs on the safe side, since a restore fills its pages better than clients do. */
+/** More than a restore adds to its estimate (backup/content-size.ts), so that the warning comes before the refusal. */
+const MARGIN = 1.1;
+
+/** For a backup of the present keys. */
 export function restoreShortfallOf(member: Member): number {
   const room = restoreRoomOf(member);
-  return shortfallOf(room, room.liveBytes);
+  return shortfallOf(room, MARGIN * room.liveBytes);
 }

@@ -78,8 +78,19 @@ async function failover({ server }: Session, args: Args): Promise<Reply> {
   }
 }
 
-const statusJson = ({ server }: Session): Reply =>
-  JSON.stringify({
+/** Where this client reaches them. Beside the embedded cluster, that is not by their names. */
+function replicaAddresses(session: Session) {
+  const { backend } = session.server;
+  return backend.log.status().replicas.flatMap(({ id }) => {
+    const isOnHost = !session.origin.isExternal && session.address.startsWith("127.0.0.1:");
+    const address = session.addressOf(id);
+    return address ? { id, ...((isOnHost && backend.loopbackAddress?.(id)) || splitAddress(address)) } : [];
+  });
+}
+
+function statusJson(session: Session): Reply {
+  const { server } = session;
+  return JSON.stringify({
     ...server.backend.log.status(),
     blocked: writesBlocked(server.backend),
     isImporting: server.backend.store.isImporting || undefined,
@@ -87,8 +98,10 @@ const statusJson = ({ server }: Session): Reply =>
     usedBytes: usedBytesOf(server.backend.store.use) + server.backend.store.use.pendingBytes,
     room: restoreRoomOf(server.backend),
     uploadMark: server.backend.store.staged?.mark,
+    replicaAddresses: replicaAddresses(session),
     pid: process.pid,
   });
+}
 
 /** The error for MONITOR in a transaction, where each command has one reply. */
 const MONITOR_NOT_ALLOWED = new ReplyError("ERR MONITOR isn't allowed for DENY BLOCKING client");
