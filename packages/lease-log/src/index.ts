@@ -13,7 +13,7 @@
 
 export { type BeginLogOptions, beginLog } from "./bootstrap.ts";
 export type { Arbiter, ArbiterRecord, EarlyRules } from "./deprecated.ts";
-export { successors } from "./driver/shutdown.ts";
+export { successors, successorsWhenStopping } from "./driver/shutdown.ts";
 export { LeaseLogError, type LeaseLogErrorCode } from "./errors.ts";
 export { type FirstStartOptions, guardFirstStart, isFirstStart } from "./first-start.ts";
 export { guardData } from "./guard.ts";

@@ -81,6 +81,7 @@ export { monitorIntegrity } from "./integrity/monitor.ts";
 export type { IntegrityMonitor, IntegrityOptions, IntegritySource } from "./integrity/types.ts";
 export { runPod } from "./lifecycle/run-pod.ts";
 export { type ScaledAwayOptions, waitIfScaledAway } from "./lifecycle/scaled-away.ts";
+export { serviceLagMs } from "./lifecycle/service-lag.ts";
 export type { Phase, PodProcess, PodRuntime, RunPodOptions } from "./lifecycle/types.ts";
 export { listenHost } from "./listen-host.ts";
 export { createLogger, silentLogger } from "./logging/logger.ts";

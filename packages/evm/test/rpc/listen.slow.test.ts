@@ -20,6 +20,7 @@ async function start({
   limits = {},
   handle = (method, _params, _client) => method,
   jwtSecret = undefined as Uint8Array | undefined,
+  draining = undefined as Uint8Array | undefined,
 } = {}) {
   const resolved = resolveLimits(limits);
   const backlog = new Backlog(resolved.backlogBytes);
@@ -30,7 +31,7 @@ async function start({
     limits: resolved,
     height: () => 7n,
   };
-  const server = await listen({ port: 0, jwtSecret }, serving as never);
+  const server = await listen({ port: 0, jwtSecret, draining }, serving as never);
   open.push(server);
   return Object.assign(server, { backlog });
 }
@@ -65,6 +66,14 @@ async function connect({ port }, headers = {}) {
 const next = async (socket) => JSON.parse(String((await once(socket, "message"))[0]));
 
 describe("HTTP", () => {
+  it("answers, and closes the connection, once it drains", async () => {
+    const draining = new Uint8Array(1);
+    const server = await start({ draining });
+    expect((await send(server)).headers.connection).toBe("keep-alive");
+    draining[0] = 1;
+    expect(await send(server)).toMatchObject({ status: 200, headers: { connection: "close" } });
+  });
+
   it("answers JSON-RPC over POST, and GET with an empty body", async () => {
     const server = await start();
     const answer = await send(server);

@@ -1,8 +1,10 @@
 /** `mojave-sequencer`: runs a sequencer with all its interfaces. */
 
 import { existsSync } from "node:fs";
+import { pause } from "@coracle/base/async";
 import { Quarantine } from "@coracle/base/integrity";
-import { type HealthServer, runPod } from "@coracle/pod";
+import { successorsWhenStopping } from "@coracle/lease-log";
+import { type HealthServer, runPod, serviceLagMs } from "@coracle/pod";
 import { bitcoinAddress, hasCredentials } from "../bitcoin/access.ts";
 import { connectBitcoin } from "../bitcoin/client.ts";
 import { registerBridgeMetrics } from "../bridge/metrics.ts";
@@ -21,7 +23,7 @@ import { followLeadership } from "../sequencer/leadership.ts";
 import { openMember } from "../sequencer/member.ts";
 import { registerMetrics } from "../sequencer/metrics.ts";
 import { logDirIn, type Sequencer } from "../sequencer/open.ts";
-import { serversOf } from "../sequencer/servers.ts";
+import { type Servers, serversOf } from "../sequencer/servers.ts";
 import { MIN_REAL_TIME_BLOCK_MS, type SequencerSettings } from "../sequencer/settings.ts";
 import { leaderTasks } from "../sequencer/tasks.ts";
 import { watchLog } from "../sequencer/watch-log.ts";
@@ -34,6 +36,7 @@ const TOO_FAST = `Only a rollup with test coins may have a --block_time below ${
 /** Resolves once the sequencer serves. A signal ends the process. `notes` are logged as warnings. */
 export async function runSequencer(settings: SequencerSettings, notes: readonly string[]): Promise<void> {
   const { inKubernetes, logger, host, startHealth } = serverContext(settings, notes);
+  const lagMs = serviceLagMs();
   const key = configuredKey(settings.private_key, process.env);
   const network = await readNetwork(settings.network);
   if (settings.block_time < MIN_REAL_TIME_BLOCK_MS && network.testCoins === 0n)
@@ -98,10 +101,22 @@ export async function runSequencer(settings: SequencerSettings, notes: readonly 
         start: (pod) => pod.supervise("log", (signal) => watchLog(sequencer, servers, () => restartReason, signal)),
         stop: () => member.monitor.stop(),
       },
+      { name: "drain", stop: (signal) => drain(sequencer, servers, restartReason ? 0 : lagMs, signal) },
       ...member.lastPhases,
     ],
   });
   notifyStarted();
+}
+
+/** Serves as a standby until the Service has dropped this pod. It hands over first, in case it is killed meanwhile. */
+async function drain({ log }: Sequencer, servers: Servers, lagMs: number, signal: AbortSignal): Promise<void> {
+  // Without another sequencer, clients have nowhere to go.
+  if (lagMs === 0 || log.status().inSync.length < 2) return;
+  servers.drain();
+  const [successor] = successorsWhenStopping(log.status());
+  // The log tries again when it stops.
+  if (successor) await log.switchover(successor).catch(() => undefined);
+  await pause(lagMs, signal);
 }
 
 function registerReports(health: HealthServer, sequencer: Sequencer, status: () => object, dir: string): void {

@@ -25,6 +25,8 @@ export interface ServerOptions {
 
 export interface Servers {
   start(): Promise<void>;
+  /** Makes HTTP clients connect again after their next response, so that the Service leads them elsewhere. */
+  drain(): void;
   stop(): Promise<void>;
 }
 
@@ -33,6 +35,7 @@ export function serversOf(options: ServerOptions): Servers {
   let rpc: RpcServer | undefined;
   let feed: FeedServer | undefined;
   let stopped: Promise<void> | undefined;
+  const draining = new Uint8Array(new SharedArrayBuffer(1));
   const stop = async () => {
     await rpc?.stop();
     await feed?.stop();
@@ -42,16 +45,20 @@ export function serversOf(options: ServerOptions): Servers {
       const address = { host: settings["p2p.addr"] ?? host, port: settings["p2p.port"] };
       feed = await serveFeed(sequencer.feed, { ...address, logger });
       logger.info("nodes get blocks here", { ...address, port: feed.port });
-      rpc = await serveJsonRpc(options);
+      rpc = await serveJsonRpc(options, draining);
       logger.info("JSON-RPC is served", { ...rpc.http });
     },
+    drain: () => void Atomics.store(draining, 0, 1),
     stop: () => (stopped ??= stop()),
   };
 }
 
-const serveJsonRpc = ({ sequencer, settings, network, host, isOpen, logger }: ServerOptions): Promise<RpcServer> =>
+const serveJsonRpc = (
+  { sequencer, settings, network, host, isOpen, logger }: ServerOptions,
+  draining: Uint8Array,
+): Promise<RpcServer> =>
   serveRpc({
-    http: { host: settings["http.addr"] ?? host, port: settings["http.port"] },
+    http: { host: settings["http.addr"] ?? host, port: settings["http.port"], draining },
     // Sequencers send each other transactions through this port.
     api: settings["http.api"] && [...settings["http.api"], "moj"],
     limits: rpcLimits(settings),

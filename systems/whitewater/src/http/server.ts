@@ -43,6 +43,8 @@ export interface HttpOptions {
 export interface HttpServer {
   readonly port: number;
   requests(): number;
+  /** From now on each response closes its connection, so that clients leave between two requests. */
+  drain?(): void;
   stop(): Promise<void>;
 }
 
@@ -69,6 +71,7 @@ class Listener implements HttpServer {
   readonly #upgraded = new Set<Duplex>();
   readonly #runningRequests = new Set<AbortController>();
   readonly #isTrustedSource: SourceCheck;
+  #isDraining = false;
   #isStopping = false;
   #stopFollowingTls = (): void => undefined;
 
@@ -117,6 +120,10 @@ class Listener implements HttpServer {
     });
   }
 
+  drain(): void {
+    this.#isDraining = true;
+  }
+
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
@@ -137,6 +144,7 @@ class Listener implements HttpServer {
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path = ""] = (request.url ?? "/").split("?", 1);
     const { context, limits, logger } = this.#options;
+    if (this.#isDraining) response.setHeader("connection", "close");
     if (HEALTH_PATHS.test(path)) return context.health.handle(request, response);
     const refused = this.#checkOrigin(request, path);
     if (refused) return this.#refuse(request, response, refused);

@@ -39,6 +39,7 @@ import { type ClientGate, gateClients } from "./client-gate.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 import { ETCD_PORT, EtcdPorts } from "./etcd-ports.ts";
+import { handOverIfLeading } from "./hand-over.ts";
 import type { OwnPod } from "./identity.ts";
 import { KEEP_LOG, keepLogOnAllMembers } from "./keep-log.ts";
 import type { PeerAuth } from "./peer-auth.ts";
@@ -299,8 +300,7 @@ async function checkMembersSupportUsers(raft: Raft): Promise<void> {
 
 /** Hands leadership over first, so that clients find the next leader while this member still answers. */
 async function stopServing(etcd: EtcdServer, auth: Auth, kv: Kv, raft: Raft): Promise<void> {
-  if (raft.status().role === "leader")
-    await raft.transferLeadership(undefined, AbortSignal.timeout(3000)).catch(() => undefined);
+  await handOverIfLeading(raft);
   await etcd.stop();
   await auth.stop();
   kv.stop();

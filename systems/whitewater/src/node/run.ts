@@ -2,6 +2,7 @@
  * `whitewater server`: opens the HTTP port, finds its peers, forms or joins the cluster, and runs this pod's member
  * until the pod stops or the cluster removes it.
  */
+
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
@@ -21,6 +22,7 @@ import {
   privateFolder,
   requestGuard,
   runPod,
+  serviceLagMs,
   trustedNetworks,
   type Witness,
 } from "@coracle/pod";
@@ -38,6 +40,7 @@ import { raftDir } from "../membership/record-file.ts";
 import { announcePeers, announceRoles } from "./announce.ts";
 import { clientTls } from "./client-tls.ts";
 import { createDiskGuard } from "./disk-guard.ts";
+import { serveDuringLag } from "./hand-over.ts";
 import { liveness, readiness } from "./health.ts";
 import { clusterIdOf, hostsOf, type OwnPod, ownPodOf } from "./identity.ts";
 import { VolumeIntegrity } from "./integrity.ts";
@@ -87,6 +90,7 @@ interface ProcessResources extends Pick<MemberOptions, "host" | "tls" | "peerAut
 class Server {
   readonly #settings: ServerSettings;
   readonly #self: OwnPod;
+  readonly #serviceLagMs = serviceLagMs();
   readonly #logger: Logger;
   readonly #ordinals: Ordinals;
   #http: HttpServer | undefined;
@@ -363,6 +367,8 @@ class Server {
     const member = this.#member;
     if (!member) return;
     member.finalLog.announceStop();
+    this.#http?.drain?.();
+    await serveDuringLag(member.raft, this.#serviceLagMs, signal);
     await leaveIfScaledDown(
       member.raft,
       () => this.#ordinals.relativeOrdinalOf(this.#self.name),

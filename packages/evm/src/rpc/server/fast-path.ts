@@ -16,6 +16,7 @@ export interface FastPathOptions {
   readonly access: Access;
   readonly backlog: Backlog;
   readonly height: (() => bigint) | undefined;
+  readonly isDraining?: () => boolean;
   readonly limits: Pick<RpcLimits, "httpTimeoutMs" | "httpIdleTimeoutMs" | "maxBodyBytes">;
 }
 
@@ -44,7 +45,14 @@ export function serveFastPath(server: Server, dispatch: Dispatch<never>, options
 function serve(
   socket: Socket,
   dispatch: Dispatch<never>,
-  { access, backlog, height, limits, requests }: FastPathOptions & { readonly requests: SimpleRequestParser },
+  {
+    access,
+    backlog,
+    height,
+    limits,
+    requests,
+    isDraining,
+  }: FastPathOptions & { readonly requests: SimpleRequestParser },
   release: (unread?: Buffer) => void,
 ): void {
   const { httpTimeoutMs, httpIdleTimeoutMs } = limits;
@@ -61,7 +69,7 @@ function serve(
       return;
     }
     const request = requests.read(chunk);
-    if (!request || access.refusal(request)) {
+    if (!request || isDraining?.() || access.refusal(request)) {
       handOver(chunk);
       return;
     }

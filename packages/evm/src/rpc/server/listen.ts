@@ -25,6 +25,8 @@ export interface ListenOptions {
   readonly tls?: { readonly certFile: string; readonly keyFile: string } | undefined;
   /** If set, clients need a token signed with this secret, as on the authenticated port of execution clients. */
   readonly jwtSecret?: Uint8Array | undefined;
+  /** In shared memory, for any thread to set. Unless its first byte is 0, each HTTP response closes its connection. */
+  readonly draining?: Uint8Array | undefined;
   /** If set, connections from public addresses are closed, except from `trustedNetworks`: CIDRs with commas. */
   readonly protectedMode?: { readonly trustedNetworks?: string | undefined } | undefined;
 }
@@ -48,7 +50,7 @@ export interface ServerContext {
 
 /** Opens a port for HTTP and WebSocket. Rejects with Node.js's error if the port is in use. */
 export async function listen(
-  { host = "127.0.0.1", port, tls, jwtSecret, protectedMode }: ListenOptions,
+  { host = "127.0.0.1", port, tls, jwtSecret, protectedMode, draining }: ListenOptions,
   { dispatch, backlog, limits, height, ...context }: ServerContext,
 ): Promise<Listener> {
   const access = jwtSecret ? withToken(context.access, jwtSecret) : context.access;
@@ -61,10 +63,14 @@ export async function listen(
   const server: Server = tls
     ? createTlsServer({ ...http, cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) }, listener)
     : createServer(http, listener);
+  const isDraining = () => draining !== undefined && Atomics.load(draining, 0) !== 0;
+  server.prependListener("request", (_, response) => isDraining() && response.setHeader("connection", "close"));
   // This also ends connections of clients that do not read their answers.
   server.timeout = limits.httpIdleTimeoutMs;
   // With TLS, the data does not arrive in the pieces that clients have sent.
-  const closeFastPath = tls ? () => undefined : serveFastPath(server, dispatch, { access, backlog, height, limits });
+  const closeFastPath = tls
+    ? () => undefined
+    : serveFastPath(server, dispatch, { access, backlog, height, limits, isDraining });
   if (protectedMode) {
     const isTrusted = trustedNetworks(protectedMode.trustedNetworks);
     // No data is read before all listeners have run.
