@@ -6,8 +6,9 @@
 
 import { compareBytes } from "../buffers.ts";
 import type { Span } from "./bytes.ts";
+import { TombstoneRun } from "./gaps.ts";
 import { hashOf } from "./key-hash.ts";
-import type { RangeQuery, Row } from "./keyspace.ts";
+import { type RangeQuery, type Row, withBounds } from "./keyspace.ts";
 import type { Overlay } from "./overlay.ts";
 import type { ChangedRow } from "./row-format.ts";
 import { firstExpiryIn } from "./value.ts";
@@ -95,23 +96,48 @@ export class Layer implements LowerLayer {
     if (this.overlay.isEmpty) return this.lower.rows(query);
     const changes = this.overlay.within(query);
     const first = changes.next().value;
-    return first || this.overlay.hidesLower ? this.#mergeRows(query, first, changes) : this.lower.rows(query);
+    if (!first && !this.overlay.hidesLower) return this.lower.rows(query);
+    // With a limit, the rows beneath may end before the range does.
+    const gaps = query.withRemoved || query.limit !== undefined ? undefined : this.overlay.gaps;
+    return this.#mergeRows(query, first, changes, gaps && new TombstoneRun(gaps));
   }
 
   /** Merges the changes with the rows beneath. A changed row replaces the one with the same key. */
-  *#mergeRows(query: RangeQuery, first: ChangedRow | undefined, changes: Iterator<ChangedRow>): Generator<Row> {
+  *#mergeRows(
+    query: RangeQuery,
+    first: ChangedRow | undefined,
+    later: Iterator<ChangedRow>,
+    run?: TombstoneRun,
+  ): Generator<Row> {
+    const { overlay, lower } = this;
     const direction = query.isReverse ? -1 : 1;
-    let change = first;
-    for (const row of this.overlay.hidesLower ? [] : this.lower.rows(query)) {
-      for (; change && direction * compareBytes(change.key, row.key) < 0; change = changes.next().value)
-        if (isRow(change)) yield change;
-        else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
-      // Skip the row when a change replaces it.
-      if (!change || compareBytes(change.key, row.key) !== 0) yield row;
+    const beneath = (range: RangeQuery) => (overlay.hidesLower ? [] : lower.rows(range))[Symbol.iterator]();
+    let changes = later;
+    let rows = beneath(query);
+    try {
+      let change = first;
+      let row: Row | undefined = rows.next().value;
+      while (change || row) {
+        const order = !change ? 1 : !row ? -1 : direction * compareBytes(change.key, row.key);
+        const next = (order > 0 ? row : change) as ChangedRow;
+        if (isRow(next)) {
+          run?.end();
+          yield next;
+        } else if (query.withRemoved) yield { key: next.key, stored: REMOVED };
+        const gapEnd = isRow(next) ? undefined : run?.pass(next.key, direction);
+        if (gapEnd) {
+          const rest = rangeAfter(query, gapEnd);
+          if (!rest) break;
+          rows.return?.();
+          [changes, rows] = [overlay.within(rest), beneath(rest)];
+        }
+        if (gapEnd || order >= 0) row = rows.next().value;
+        if (gapEnd || order <= 0) change = changes.next().value;
+      }
+      run?.end();
+    } finally {
+      rows.return?.();
     }
-    for (; change; change = changes.next().value)
-      if (isRow(change)) yield change;
-      else if (query.withRemoved) yield { key: change.key, stored: REMOVED };
   }
 
   /**
@@ -139,6 +165,15 @@ export class Layer implements LowerLayer {
   #countDelta(): { readonly size: number; readonly expiring: number } {
     return this.overlay.countDelta((key) => this.lower.peek(key));
   }
+}
+
+/** What is left of a walk once it has passed the key; undefined if nothing is. */
+function rangeAfter(query: RangeQuery, key: Buffer): RangeQuery | undefined {
+  const { start, end, includeEnd, isReverse } = query;
+  if (isReverse) return start && compareBytes(key, start) <= 0 ? undefined : withBounds(query, start, key, false);
+  return end && compareBytes(key, end) >= 0
+    ? undefined
+    : { ...withBounds(query, key, end, includeEnd), afterStart: true };
 }
 
 const presenceOf = (stored: Buffer | undefined): Presence => (stored ? { expiresAt: firstExpiryIn(stored) } : "absent");

@@ -256,6 +256,7 @@ export class LayeredRows implements PartsTable, KeyRows {
 
   /** Call this after something else has written to LMDB. */
   renew(): void {
+    this.#layer.overlay.gaps?.clear();
     this.#isUnused = this.#lmdb.size === 0 && this.#layer.overlay.isEmpty;
     this.sizeCounter?.restart(false);
   }

@@ -5,12 +5,13 @@
 import { fromLatin1 } from "../buffers.ts";
 import { type Span, viewOf } from "./bytes.ts";
 import { ExpiryHeap, type HeapEntry } from "./expiry-heap.ts";
+import { Gaps } from "./gaps.ts";
 import { KeyDelta } from "./key-delta.ts";
 import { hashOf } from "./key-hash.ts";
 import type { RangeQuery } from "./keyspace.ts";
 import type { ExpiringKey, Presence } from "./layer.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
-import { type ChangedRow, copyOfImage, keyIn, type RowImage, valueSpanIn } from "./row-format.ts";
+import { type ChangedRow, copyOfImage, keyIn, keysIn, type RowImage, valueSpanIn } from "./row-format.ts";
 import { RowLog } from "./row-log.ts";
 import { SortedIds } from "./sorted-ids.ts";
 import type { UndoRecord } from "./undo-log.ts";
@@ -55,6 +56,8 @@ export type RollbackOutcome = "unchanged" | "undone" | "spilled";
 export class Overlay {
   /** In expiry order, all keys beneath up to this one are shadowed by changes here, so scans can start after it. */
   shadowedUntil: ExpiringKey | undefined;
+  /** A scratch overlay has none, since the store beneath it goes on changing. */
+  readonly gaps: Gaps | undefined;
   /** Set if it waits behind other overlays. Each may be quick to sort, but a scan sorts them all. */
   isQueued = false;
   #rows = new RowLog();
@@ -77,6 +80,7 @@ export class Overlay {
    */
   constructor({ isScratch = false } = {}) {
     this.#isScratch = isScratch;
+    this.gaps = isScratch ? undefined : new Gaps();
   }
 
   get count(): number {
@@ -128,6 +132,8 @@ export class Overlay {
   absorb(image: OverlayImage): void {
     if (image.hidesLower) this.clear();
     if (image.count === 0) return;
+    if (this.gaps?.isEmpty === false) for (const key of keysIn(image)) this.gaps.fill(key);
+    else this.gaps?.clear();
     this.#delta = undefined;
     const rows = this.#rows;
     const sorted = image.count * RESORT_RATIO > rows.count ? undefined : this.#sorted;
@@ -167,6 +173,7 @@ export class Overlay {
     const oldExpiresAt = this.#expiring > 0 ? expiryOf(this.#storedOf(key, hash)) : undefined;
     const { count } = this.#rows;
     if (this.#delta) this.#countChange(this.#delta, key, hash, stored !== undefined);
+    if (stored) this.gaps?.fill(key);
     this.#rows.set(key, stored, hash);
     if (oldExpiresAt !== undefined) this.#expiring--;
     this.#trackNewKey(key, count);
@@ -182,6 +189,7 @@ export class Overlay {
     chargeChange(key.length + length);
     const { count } = this.#rows;
     if (this.#delta) this.#countChange(this.#delta, key, hash, true);
+    this.gaps?.fill(key);
     const valueBuffer = this.#rows.allocate(key, length, hash);
     this.#trackNewKey(key, count);
     return valueBuffer;
@@ -192,6 +200,7 @@ export class Overlay {
     chargeChange(key.length + length);
     const { count } = this.#rows;
     if (this.#delta) this.#countChange(this.#delta, key, hash, true);
+    this.gaps?.fill(key);
     const valueBuffer = this.#rows.allocateResizable(key, length, hash);
     this.#trackNewKey(key, count);
     return valueBuffer;
@@ -224,6 +233,7 @@ export class Overlay {
     if (!newest && !undoClear) return "unchanged";
     [this.#sorted, this.#unsorted, this.shadowedUntil] = [undefined, [], undefined];
     this.#delta = undefined;
+    this.gaps?.clear();
     for (let record = newest; record; record = record.earlier) this.#undo(record);
     return "undone";
   }
