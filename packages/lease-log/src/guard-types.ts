@@ -64,8 +64,8 @@ export interface MemberLog extends OpenReplicatedLog {
 
 /** Lets the application take its clients through `switchover` and `stop`. The log's guarantees don't depend on it. */
 export interface HandoverHooks {
-  /** Called on the primary. Must soon call `handOver`, and settle as that does. */
-  around<T>(handOver: () => Promise<T>): Promise<T>;
+  /** Called on the primary. Must soon call `handOver`, and settle as that does. `to` is the likely successor. */
+  around<T>(handOver: () => Promise<T>, to: string): Promise<T>;
   /** Called by `stop` once this member has left its group. `forwarding` works until it resolves. */
   drain(): Promise<void>;
 }

@@ -1,4 +1,6 @@
 /** Plain clients in a planned switchover, behind a Service that goes on leading to the former primary. */
+import { once } from "node:events";
+import { connect } from "node:net";
 import { until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
@@ -122,6 +124,20 @@ describe("while the former primary relays", () => {
     expect(await backup.sendLine("role; del large; snapshot")).toEqual([expect.stringContaining("slave"), ":1", moved]);
   });
 
+  it("a write is dropped if its client gives up while it is held", async () => {
+    const first = await group.settled();
+    await first.replica.server.switchover.around(async () => {
+      const socket = connect(first.replica.server.port, "127.0.0.1");
+      await once(
+        socket.end("SET abandoned 1\r\n").on("error", () => {}),
+        "finish",
+      );
+      // Each round trip lets the server read once more.
+      for (let turn = 0; turn < 5; turn++) await callOn(first, "PING");
+    }, "nobody");
+    expect(await callOn(first, "DEL", "abandoned")).toBe(0);
+  });
+
   it("a refused switchover lets the writers go on", async () => {
     const first = await group.settled();
     using client = await connectTo(first);
@@ -141,13 +157,16 @@ describe("while the former primary relays", () => {
   });
 });
 
-it("a stopping primary closes each connection between two commands, and pops nothing for a closed one", async () => {
+it("a stopping primary closes each connection between two commands, subscribers last, and pops nothing for a closed one", async () => {
   await using group = await startGroup(3000);
   const first = await group.settled();
   using idle = await connectTo(first);
   using worker = await connectTo(first);
   const popped = worker.sendLine("brpop jobs 0");
   await untilBlocked(first);
+  using subscriber = await connectTo(first);
+  await subscriber.sendLine("subscribe news");
+  const wasWorkerFirst = subscriber.closed().then(() => worker.isClosed);
   const counted = count(first, "n", () => false);
   await first.replica.stop();
   await first.stop();
@@ -155,9 +174,14 @@ it("a stopping primary closes each connection between two commands, and pops not
   expect(second.id).toBe(`kvstore-${(Number(first.id.at(-1)) + 1) % 3}`);
   expect(Number(await callOn(second, "GET", "n"))).toBe(await counted);
   expect(await popped).toEqual(["closed"]);
+  expect(await wasWorkerFirst).toBe(true);
   await idle.closed();
   await callOn(second, "LPUSH", "jobs", "one");
   expect(await callOn(second, "LLEN", "jobs")).toBe(1);
+
+  // After a crash, too, the Service may still lead to it.
+  using late = await connectTo(await group.start(first.id, { followsCrash: true }));
+  expect(await late.sendLine("lpush jobs two")).toEqual([":2"]);
   await Promise.all(group.members.map(({ stop }) => stop()));
 });
 

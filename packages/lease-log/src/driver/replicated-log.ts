@@ -253,7 +253,7 @@ export class LogDriver implements MemberLog {
   async switchover(to: string): Promise<void> {
     if (this.#requests.failure) throw this.#requests.failure;
     const handOver = () => this.#handOver(to, this.#settings.timing.switchoverMs * 3);
-    await (this.#core.isLeading && this.handoverHooks ? this.handoverHooks.around(handOver) : handOver());
+    await (this.#core.isLeading && this.handoverHooks ? this.handoverHooks.around(handOver, to) : handOver());
   }
 
   async #handOver(to: string, withinMs: number): Promise<void> {

@@ -9,7 +9,7 @@ import type { LogStatus } from "../types.ts";
 
 /** How long to wait for the handover, and then for the removal of the stopping replica from the in-sync set. */
 const LEAVE_MS = 1000;
-/** A replica that is further behind might not catch up within `LEAVE_MS`. */
+/** A replica that is further behind might not catch up within `LEAVE_MS`. In `sync`, a handover waits for all anyway. */
 const MAX_LAG_MS = 250;
 
 export interface LeavingMember {
@@ -28,7 +28,8 @@ export interface LeavingMember {
 export async function leaveGroup(node: LeavingMember, clock: LogClock, stepMs: number): Promise<string | undefined> {
   const { hooks } = node;
   const leave = () => resign(node, clock);
-  const problem = await (hooks && successors(node.status()).length > 0 ? hooks.around(leave) : leave());
+  const [to] = successorsWhenStopping(node.status());
+  const problem = await (hooks && to !== undefined ? hooks.around(leave, to) : leave());
   const deadline = clock.now() + LEAVE_MS;
   const isConnected = () => node.isConnected(node.status().primary ?? "");
   while (!node.hasLeftInSyncSet() && isConnected() && clock.now() < deadline)
@@ -65,11 +66,13 @@ async function handOver(node: LeavingMember, clock: LogClock): Promise<string | 
 
 /** A stop may be part of a rollout, so of the replicas that keep up, those that it has replaced come first. */
 export function successorsWhenStopping(
-  status: Pick<LogStatus, "id" | "replicas" | "inSync" | "slowMembers">,
+  status: Pick<LogStatus, "id" | "mode" | "replicas" | "inSync" | "slowMembers">,
 ): readonly string[] {
   const all = successors(status);
   const isSlow = (id: string) => status.slowMembers?.some((slow) => slow.id === id);
-  const fit = all.filter(({ id, lagMs, isFull }) => lagMs <= MAX_LAG_MS && !isFull && !isSlow(id)).map(({ id }) => id);
+  const fit = all
+    .filter(({ id, lagMs, isFull }) => (status.mode === "sync" || lagMs <= MAX_LAG_MS) && !isFull && !isSlow(id))
+    .map(({ id }) => id);
   return [...new Set([...inRolloutOrder(status.id, fit), ...all.map(({ id }) => id)])];
 }
 

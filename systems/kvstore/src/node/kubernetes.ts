@@ -112,6 +112,8 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
     ),
     externalAddress: external?.addressOf,
     drainMs,
+    // A new pod has no such label, and a process that stops in order removes it.
+    followsCrash: () => pods?.peers().find(({ id }) => id === identity.name)?.labels?.role !== undefined,
     health,
     metrics: metrics.log,
   };

@@ -30,6 +30,8 @@ export interface ReplicaOptions {
   readonly successorWaitMs?: number;
   /** For a member behind a Service: how long it relays its clients after a switchover. Default: 0. */
   readonly drainMs?: number;
+  /** Whether an earlier process at this address has crashed. Asked when the member begins to serve. */
+  readonly followsCrash?: () => boolean;
   /** With it, the ports for clients outside the cluster are opened. */
   readonly externalAddress?: ExternalAddress | undefined;
   /** With it, the data is scrubbed and compared in the background, and its state is served there. */

@@ -108,6 +108,8 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       switchoverDrainMs: options.drainMs,
     });
     log.handoverHooks = server.switchover;
+    const others = (peers?.peers() ?? []).map(({ id }) => id).filter((id) => id !== options.id);
+    if (options.followsCrash?.()) server.switchover?.onRestart(others);
     // Closers run in reverse, so the server still runs while the log hands over, and can redirect clients.
     let sentinel: Sentinel | undefined;
     closers.push(

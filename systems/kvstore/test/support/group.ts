@@ -71,7 +71,7 @@ export class Group implements AsyncDisposable {
     return join(this.#dir, id);
   }
 
-  async start(id: string): Promise<Member> {
+  async start(id: string, { followsCrash = false } = {}): Promise<Member> {
     const argv = [
       "--data-dir",
       this.dirOf(id),
@@ -107,6 +107,7 @@ export class Group implements AsyncDisposable {
         return port === undefined ? undefined : { host: HOST, port };
       },
       timing: { bootstrapWaitMs: 200 },
+      followsCrash: () => followsCrash,
       drainMs: this.drainMs,
       successorWaitMs: this.leaseMs,
     });

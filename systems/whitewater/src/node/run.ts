@@ -369,13 +369,8 @@ class Server {
     member.finalLog.announceStop();
     this.#http?.drain?.();
     await serveDuringLag(member.raft, this.#serviceLagMs, signal);
-    await leaveIfScaledDown(
-      member.raft,
-      () => this.#ordinals.relativeOrdinalOf(this.#self.name),
-      this.#desiredReplicas,
-      this.#logger,
-      signal,
-    );
+    const ordinal = () => this.#ordinals.relativeOrdinalOf(this.#self.name);
+    await leaveIfScaledDown(member.raft, ordinal, this.#desiredReplicas, this.#logger, signal);
     const nowMs = (): number => performance.now();
     // Without a readiness probe, nothing else keeps a rolling restart from stopping all members too quickly.
     if (

@@ -36,7 +36,7 @@ export const MEMBER_COMMANDS = new Set(["status", "failover", "snapshot", "archi
 
 /** Libraries connect again after this error. They expect CLUSTERDOWN only from a Redis Cluster. */
 const READONLY = new ReplyError(
-  "READONLY You can't write against a read only replica. There is no primary now; try again",
+  "READONLY You can't write against a read only replica: there is no primary now; try again",
 );
 
 /** Whether the client takes this server for a single Redis, as far as it has shown. */

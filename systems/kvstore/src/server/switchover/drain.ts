@@ -32,6 +32,11 @@ const MIN_RELAY_MS = 1000;
 const RECONNECT_MS = 500;
 /** For the replies that are due when the time is up. */
 const LAST_REPLIES_MS = 2000;
+/**
+ * Subscribers go this much later than all others. A worker that loses its subscription may drop all its connections, as
+ * Celery's does, and with them a job that is just being popped for it.
+ */
+const SUBSCRIBER_DELAY_MS = 1000;
 const MAX_SESSION_BYTES = 2 * 1024 * 1024;
 
 export class Drain {
@@ -39,6 +44,8 @@ export class Drain {
   readonly #relays = new Set<Relay>();
   readonly #closesFrom: number;
   #endsAt: number;
+  /** When a relay was last open that is no subscriber's. */
+  #othersSeenAt = 0;
   #endsWhenUnused = false;
 
   constructor(tunnel: Tunnel, durationMs: number) {
@@ -84,7 +91,7 @@ export class Drain {
     const deadline = performance.now() + LAST_REPLIES_MS;
     while (this.#relays.size > 0 && performance.now() < deadline) {
       // Again and again, since a command may have been about to block.
-      for (const relay of this.#relays) relay.retire();
+      for (const relay of this.#closable()) relay.retire();
       await this.#check();
     }
     this.#tunnel.close();
@@ -95,10 +102,14 @@ export class Drain {
     // After a wait for the CPU, timers run before the sockets are read, and every client would seem quiet.
     await afterInput();
     const now = performance.now();
-    for (const relay of this.#relays) {
-      if (relay.isClosed) this.#relays.delete(relay);
-      else relay.closeIfQuiet(now);
-    }
+    for (const relay of this.#relays) if (relay.isClosed) this.#relays.delete(relay);
+    for (const relay of this.#closable()) relay.closeIfQuiet(now);
     return now;
+  }
+
+  #closable(): Iterable<Relay> {
+    const others = [...this.#relays].filter(({ isSubscriber }) => !isSubscriber);
+    if (others.length > 0) this.#othersSeenAt = performance.now();
+    return performance.now() - this.#othersSeenAt < SUBSCRIBER_DELAY_MS ? others : this.#relays;
   }
 }

@@ -13,6 +13,7 @@ const MAX_WAIT_FOR_QUIET_MS = 1000;
 const LINGER_MS = 1000;
 
 export class Relay {
+  isSubscriber = false;
   readonly #client: Duplex;
   readonly #primary: TunnelStream;
   readonly #closesFrom: number;
@@ -26,7 +27,8 @@ export class Relay {
     this.#closesFrom = closesFrom;
     primary.on("data", (chunk) => client.writableEnded || client.write(chunk) || primary.pause());
     primary.on("drain", () => client.resume());
-    primary.on("rest", () => this.#onRest());
+    primary.on("rest", () => this.#onRest(false));
+    primary.on("listen", () => this.#onRest(true));
     primary.on("end", () => this.#close());
     primary.on("close", () => this.#close());
     client.on("data", (chunk) => this.#forward(chunk));
@@ -60,11 +62,12 @@ export class Relay {
     if (!this.#primary.write(chunk)) this.#client.pause();
   }
 
-  #onRest(): void {
+  #onRest(isSubscriber: boolean): void {
+    this.isSubscriber = isSubscriber;
     if (this.#primary.readableLength + this.#primary.writableLength > 0) return;
     const now = performance.now();
     this.#restingSince ??= now;
-    if (now >= this.#closesFrom + MAX_WAIT_FOR_QUIET_MS) this.#close();
+    if (!isSubscriber && now >= this.#closesFrom + MAX_WAIT_FOR_QUIET_MS) this.#close();
   }
 
   #close(): void {

@@ -52,6 +52,7 @@ export class Switchover implements HandoverHooks {
   readonly #drains = new Set<Drain>();
   #phase: "off" | "holding" | "searching" | Drain = "off";
   #handovers = 0;
+  #heldAt = 0;
   #candidates: readonly string[] = [];
   /** Counts changes of the role, so that a search knows when it is out of date. */
   #roleChanges = 0;
@@ -97,11 +98,13 @@ export class Switchover implements HandoverHooks {
     else if (!this.#phase.add(connection)) connection.destroy();
   }
 
-  async around<T>(handOver: () => Promise<T>): Promise<T> {
+  async around<T>(handOver: () => Promise<T>, to: string): Promise<T> {
     const { context, drainMs } = this.#options;
+    const { backend } = context;
+    if (drainMs > 0) await this.tunnels.warmUp(to);
     this.#handovers++;
     try {
-      if (drainMs > 0 && !activeShards(context.backend)) await this.#quiesce();
+      if (drainMs > 0 && !activeShards(backend) && isPrimary(backend.log.status())) await this.#quiesce();
       return await handOver();
     } finally {
       if (--this.#handovers === 0 && this.#phase === "holding") this.#turnOff();
@@ -112,6 +115,19 @@ export class Switchover implements HandoverHooks {
     if (this.#phase !== "holding") return;
     this.#phase = "searching";
     void this.#relayClients(++this.#roleChanges);
+  }
+
+  /**
+   * For a process that follows a crashed one in its pod, and so may still be in the Service. A primary that is deposed
+   * relays nobody: its sockets may hold writes that their clients have given up long ago.
+   */
+  onRestart(members: readonly string[]): void {
+    const { context, drainMs } = this.#options;
+    if (drainMs === 0 || members.length === 0 || activeShards(context.backend)) return;
+    this.#phase = "holding";
+    this.#candidates = members;
+    this.#heldAt = performance.now();
+    this.onDemotion();
   }
 
   onPromotion(): void {
@@ -134,8 +150,9 @@ export class Switchover implements HandoverHooks {
   async #quiesce(): Promise<void> {
     this.#phase = "holding";
     this.#candidates = this.#options.context.backend.log.status().replicas.map(({ id }) => id);
-    const deadline = performance.now() + MAX_QUIESCE_MS;
-    while (this.#movable().some(({ isExecuting }) => isExecuting) && performance.now() < deadline) await pause(1);
+    this.#heldAt = performance.now();
+    const deadline = this.#heldAt + MAX_QUIESCE_MS;
+    while (this.#movable().some(({ isExecuting }) => isExecuting) && performance.now() < deadline) await pause(POLL_MS);
   }
 
   async #relayClients(roleChange: number): Promise<void> {
@@ -148,6 +165,9 @@ export class Switchover implements HandoverHooks {
       return this.#turnOff(this.#movable());
     }
     const drain = new Drain(tunnel, drainMs);
+    context.logger.info("relaying clients to the new primary", {
+      heldMs: Math.round(performance.now() - this.#heldAt),
+    });
     this.#phase = drain;
     this.#drains.add(drain);
     // Subscribers may never send a command. They go first, so that they hear what the others publish.
@@ -167,16 +187,21 @@ export class Switchover implements HandoverHooks {
   /** Asks all members, since it is no use waiting if all of them are stopping. A silent one delays nothing. */
   async #findSuccessor(isWanted: () => boolean): Promise<Tunnel | undefined> {
     const { log } = this.#options.context.backend;
-    const answers = new Map<string, Readiness | "asked">(this.#candidates.map((id) => [id, "waiting"]));
+    const answers = new Map<string, Readiness>(this.#candidates.map((id) => [id, "waiting"]));
+    const asked = new Set<string>();
     const deadline = performance.now() + MAX_SUCCESSOR_WAIT_MS;
     for (let round = 0; isWanted() && performance.now() < deadline; round++) {
       const { primary = "" } = log.status();
-      if (answers.get(primary) === "unavailable" || [...answers.values()].every((is) => is === "unavailable")) break;
+      const areAllGone = [...answers.values()].every((answer) => answer === "unavailable" || answer === "silent");
+      if (answers.get(primary) === "unavailable" || (areAllGone && this.#stopsAt !== undefined)) break;
       for (const [id, answer] of answers) {
         if (answer === "ready") return this.tunnels.open(id);
-        if (answer === "asked" || (id !== primary && round % 20 !== 0)) continue;
-        if (answer === "waiting") answers.set(id, "asked");
-        void this.tunnels.ask(id).then((readiness) => answers.set(id, readiness));
+        if (asked.has(id) || (id !== primary && round % 20 !== 0)) continue;
+        asked.add(id);
+        void this.tunnels
+          .ask(id)
+          .then((readiness) => answers.set(id, readiness))
+          .finally(() => asked.delete(id));
       }
       await pause(POLL_MS);
     }
@@ -193,6 +218,8 @@ export class Switchover implements HandoverHooks {
   #takeParked(): readonly MovableConnection[] {
     const parked = [...this.#parked];
     this.#parked.clear();
+    // A client that gave up waiting has probably sent its command again.
+    for (const connection of parked) if (connection.session.hasLeft) connection.destroy();
     return parked;
   }
 
@@ -214,7 +241,7 @@ export class Switchover implements HandoverHooks {
     session.isDemoted = !isPrimary(session.server.backend.log.status());
     if (restoreSession(session, saved)) disconnectIfRevoked(session);
     else connection.destroy();
-    stream.isAtRest = () => connection.isAtRest;
+    stream.restState = () => (!connection.isAtRest ? undefined : isSubscribed(session) ? "listen" : "rest");
     stream.on("retire", () => {
       session.server.waiters.end(session, UNBLOCKED);
       connection.retire();

@@ -10,7 +10,7 @@ import { Duplex } from "node:stream";
 import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 
-const FRAMES = ["open", "data", "credit", "rest", "retire", "end", "close"] as const;
+const FRAMES = ["open", "data", "credit", "rest", "retire", "end", "close", "listen"] as const;
 type Frame = (typeof FRAMES)[number];
 
 const HEADER_BYTES = 9;
@@ -21,12 +21,12 @@ const BATCH_BYTES = 512 * 1024;
 const PING_MS = 500;
 
 /**
- * Emits `rest` when the server behind it has answered all that was written, and `retire` when the other side has
- * called `retire`.
+ * Emits `rest` when the server behind it has answered all that was written, or `listen` if its client is also a
+ * subscriber. Emits `retire` when the other side has called `retire`.
  */
 export class TunnelStream extends Duplex {
-  /** The server's side sets this: whether closing the connection now would interrupt nothing. */
-  isAtRest: (() => boolean) | undefined;
+  /** The server's side sets this: what to report, unless closing the connection now would interrupt a command. */
+  restState: (() => "rest" | "listen" | undefined) | undefined;
   readonly #send: (frame: Frame, payload?: Buffer) => void;
   #sentBytes = 0;
   #receivedBytes = 0;
@@ -48,8 +48,8 @@ export class TunnelStream extends Duplex {
   }
 
   reportRest(): void {
-    if (this.readableLength + this.writableLength === 0 && this.isAtRest?.())
-      this.#send("rest", encodeCount(this.#receivedBytes));
+    const state = this.readableLength + this.writableLength === 0 && this.restState?.();
+    if (state) this.#send(state, encodeCount(this.#receivedBytes));
   }
 
   receive(frame: Frame, payload: Buffer): void {
@@ -59,14 +59,15 @@ export class TunnelStream extends Duplex {
     } else if (frame === "credit") {
       this.#credit = Number(payload.toString());
       this.#continueWriting();
-    } else if (frame === "rest" && Number(payload.toString()) === this.#sentBytes) this.emit("rest");
-    else if (frame === "retire") this.emit("retire");
+    } else if (frame === "rest" || frame === "listen") {
+      if (Number(payload.toString()) === this.#sentBytes) this.emit(frame);
+    } else if (frame === "retire") this.emit("retire");
     else if (frame === "end") {
       this.#hasEnded = true;
       this.push(null);
     } else if (frame === "close") {
       // The last replies may still wait for a slow client.
-      if (this.#hasEnded && !this.readableEnded && !this.isAtRest) this.once("end", () => this.destroy());
+      if (this.#hasEnded && !this.readableEnded && !this.restState) this.once("end", () => this.destroy());
       else this.destroy();
     }
   }

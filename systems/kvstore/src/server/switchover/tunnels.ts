@@ -1,30 +1,32 @@
 /**
  * The requests with which members set up tunnels and feed them.
  *
- *     kind (1 byte) | the tunnel's random id (8) | payload
+ *     kind (1 byte) | the tunnel's random id (8; only for OPEN and FRAMES) | payload
  *
  * Other forwarded requests are JSON, so the first byte tells them apart. Releases before 0.4.0 reject these.
  */
 import { randomBytes } from "node:crypto";
 import type { MemberLog } from "@coracle/lease-log";
+import { WireError } from "@coracle/wire";
 import { EMPTY, fromLatin1, latin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { ScriptCache } from "../scripts/cache.ts";
 import { Tunnel, type TunnelEnds } from "./tunnel.ts";
 
-const [ASK, OPEN, FRAMES] = [1, 2, 3];
+const [ASK, OPEN, FRAMES, COMPILE] = [1, 2, 3, 4];
 const ID_BYTES = 8;
 const PAYLOAD_AT = 1 + ID_BYTES;
 const TIMEOUT_MS = 10_000;
+const MAX_COMPILE_MS = 4000;
 /** Even as JSON, this fits into the smallest frame that a member's settings allow. */
 const MAX_SCRIPT_BYTES = 512 * 1024;
 
-/** Whether a member can take clients: now, perhaps later, or not at all. */
-export type Readiness = "ready" | "waiting" | "unavailable";
+/** Whether a member can take clients: now, perhaps later, or not at all. A `silent` one is not connected, or is slow. */
+export type Readiness = "ready" | "waiting" | "unavailable" | "silent";
 
 export interface TunnelsOptions {
   readonly forwarding: MemberLog["forwarding"];
-  readonly scripts: Pick<ScriptCache, "recentSources" | "inherit">;
+  readonly scripts: Pick<ScriptCache, "recentSources" | "inherit" | "add">;
   readonly onStream: TunnelEnds["onStream"];
   readiness(): Readiness;
 }
@@ -41,8 +43,21 @@ export class Tunnels {
   ask(member: string): Promise<Readiness> {
     return this.#request(member, [Buffer.of(ASK)]).then(
       (answer) => answer.toString() as Readiness,
-      () => "unavailable",
+      (error: Error) => (error.cause instanceof WireError && error.cause.code !== "remote" ? "silent" : "unavailable"),
     );
+  }
+
+  /**
+   * Has the member compile the scripts that ran last, one at a time, while this one still serves. For a job queue's, a
+   * new primary that is short of CPU time would keep all clients waiting for seconds. Never rejects.
+   */
+  async warmUp(member: string): Promise<void> {
+    const deadline = performance.now() + MAX_COMPILE_MS;
+    for (const source of this.#options.scripts.recentSources(MAX_SCRIPT_BYTES)) {
+      const leftMs = Math.floor(deadline - performance.now());
+      if (leftMs <= 0 || !(await this.#request(member, [Buffer.of(COMPILE), source], leftMs).catch(() => false)))
+        return;
+    }
   }
 
   /** Also passes on the scripts that ran last: a library takes them for known as long as its connection lasts. */
@@ -62,6 +77,10 @@ export class Tunnels {
     const [kind] = request;
     const [id, payload] = [request.subarray(1, PAYLOAD_AT), request.subarray(PAYLOAD_AT)];
     if (kind === ASK) return Buffer.from(this.#isClosed ? "unavailable" : this.#options.readiness());
+    if (kind === COMPILE) {
+      this.#options.scripts.add(request.subarray(1));
+      return EMPTY;
+    }
     if (kind === OPEN) {
       this.#options.scripts.inherit((JSON.parse(payload.toString()) as string[]).map(fromLatin1));
       this.#add(from, Buffer.from(id), this.#options.onStream);
@@ -89,8 +108,8 @@ export class Tunnels {
     return tunnel;
   }
 
-  async #request(member: string, parts: readonly Buffer[]): Promise<Buffer> {
-    const answer = await this.#options.forwarding.request(Buffer.concat(parts), TIMEOUT_MS, member);
+  async #request(member: string, parts: readonly Buffer[], timeoutMs = TIMEOUT_MS): Promise<Buffer> {
+    const answer = await this.#options.forwarding.request(Buffer.concat(parts), timeoutMs, member);
     if (!answer) throw new KvStoreError("refused", `${member} takes no forwarded requests.`);
     return answer;
   }

@@ -1,0 +1,24 @@
+# A producer and a worker with default settings. See ../kvstore-applications.test.ts for what it prints.
+$stdout.sync = true
+
+class NumberedJob
+  include Sidekiq::Worker
+
+  def perform(number)
+    print "ran #{number}\n"
+  end
+end
+
+Sidekiq.error_handlers << proc { |error| print "failed #{error.inspect}\n" }
+
+Sidekiq.on(:startup) do
+  Thread.new do
+    (1..).each do |number|
+      sleep 0.2
+      NumberedJob.perform_async(number)
+      print "sent #{number}\n"
+    rescue => error
+      print "failed #{error.inspect}\n"
+    end
+  end
+end
