@@ -64,7 +64,7 @@ export async function checkInstall(request: InstallRequest, context: BackupConte
 /** Resolves once the store serves, and is archived again. With `Unsuited`, the members still have no data. */
 export async function runInstall(request: InstallRequest, context: BackupContext, checked: InstallResult) {
   const selection: Selection = { ...request.selection, store: checked.store, toTimeMs: checked.timeMs };
-  const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context);
+  const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context).catch(advise);
   if ("unsuited" in answer) return answer;
   context.log("the store serves clients again; waiting for its first base backup");
   const problem = await untilArchived(request.agent, answer.newStore);
@@ -78,6 +78,12 @@ export async function runInstall(request: InstallRequest, context: BackupContext
       : `The store serves, but its new writes can't be restored yet: ${problem}\nThe agent keeps trying; see coracle status.`,
   ];
   return { ...answer, isArchived: problem === undefined, text: lines.join("\n") };
+}
+
+/** An error without a cause is not the agent's own, but that of its pod or the connection. */
+function advise(error: Error): never {
+  if (error.cause === undefined) error.message += " The members keep what they have: run the same command again.";
+  throw error;
 }
 
 /** Resolves with undefined once the agent has a base backup and the log of every shard, or else with the reason. */
