@@ -13,7 +13,7 @@ import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { transactionOfEncoded } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
-import { checkDatabasesFormat } from "../access.ts";
+import { canReadNow, checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";
 import { type Args, fullNameOf, replyToWrite } from "../command.ts";
 import { selectedBy } from "../databases.ts";
@@ -51,21 +51,25 @@ function discard({ transaction }: Session): Reply {
 
 const TOO_MANY_WATCHED = new ReplyError("ERR too many keys are watched: UNWATCH first, or watch fewer");
 
-async function watch(session: Session, keys: Args): Promise<Reply> {
+function watch(session: Session, keys: Args): MaybePromise<Reply> {
   if (session.transaction.isOpen) return new ReplyError("ERR WATCH inside MULTI is not allowed");
-  const meter = new WorkMeter(session.server.workLimits);
-  for (let next = 0; ; await nextTurn()) {
-    const refusal = await admitRead(session);
-    if (refusal) return refusal;
+  const { backend, workLimits } = session.server;
+  const meter = new WorkMeter(workLimits);
+  let next = 0;
+  const watchSome = (): MaybePromise<Reply> => {
     // Nobody would remove the keys of a client that has disconnected meanwhile.
     if (session.isClosed) return OK;
-    const space = session.server.backend.store.reader().database(session.database);
+    const space = backend.store.reader().database(session.database);
     const turn = new Turn();
     do {
       if (!watchKey(session, space, keys[next++] as Buffer, meter)) return TOO_MANY_WATCHED;
       if (next === keys.length) return OK;
     } while (!turn.isOver());
-  }
+    return nextTurn().then(watchRest);
+  };
+  const watchRest = (): MaybePromise<Reply> =>
+    canReadNow(backend) ? watchSome() : admitRead(session).then((refusal) => refusal ?? watchSome());
+  return watchRest();
 }
 
 /** Records a digest of the key's value, which EXEC compares. Returns false if the client watches too much. */
