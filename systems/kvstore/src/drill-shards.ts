@@ -96,6 +96,8 @@ const incrementOf = (key: string, n: number): string[][] => [
 /** Increments the counters on every member that answers as a primary, even a deposed one. Returns a stop function. */
 function startCounters(access: Access, prefix: string, record: (increment: Increment) => void): () => Promise<void> {
   const keys = spreadTags(COUNTERS).map((tag) => `${prefix}${tag}:counter`);
+  // Each redirection between two increments would cost a commit, and so lengthen the pauses that are measured.
+  keys.sort((a, b) => slotOf(Buffer.from(a)) - slotOf(Buffer.from(b)));
   const commands = keys.flatMap(incrementOf);
   const running = new Map<string, Promise<unknown>>();
   let isStopping = false;
