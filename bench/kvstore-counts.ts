@@ -30,6 +30,7 @@ const COMMANDS = {
   SET: (key: string) => ["SET", key, "xxx"],
   GET: (key: string) => ["GET", key],
   EVAL: (key: string) => ["EVAL", LIMITER, "1", `count:${key}`],
+  "SCAN 0 COUNT 100": () => ["SCAN", "0", "COUNT", "100"],
   PUBLISH: (key: string) => ["PUBLISH", "channel", key],
 };
 
@@ -61,6 +62,7 @@ const scan = (repeats: number, count: number): Workload => ({
 const WORKLOADS: readonly Workload[] = [
   pipeline(40, "SET"),
   pipeline(40, "GET"),
+  pipeline(4, "SCAN 0 COUNT 100"),
   scan(1, 10),
   scan(4, 1000),
   pipeline(10, "SET", "GET"),
