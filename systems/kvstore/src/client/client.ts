@@ -5,6 +5,7 @@ import { KvStoreError, messageOf, TlsError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
+import { hedgedConnect } from "./hedged-connect.ts";
 import { type EncodedWords, encodeWords } from "./request.ts";
 import type { TlsTarget } from "./tls-target.ts";
 
@@ -202,23 +203,27 @@ export async function countKeys(client: Client): Promise<number> {
 async function dial(target: Target): Promise<Socket> {
   const { tls, tunnel } = target;
   const { host, port } = tunnel ? await tunnel.open(target.host) : target;
-  const socket = tls
-    ? (await import("./tls-connect.ts")).connectTls(host, port, tls)
-    : connect({ host, port, noDelay: true });
+  const open = tls
+    ? await import("./tls-connect.ts").then(
+        ({ connectTls }) =>
+          () =>
+            connectTls(host, port, tls),
+      )
+    : () => connect({ host, port, noDelay: true });
+  const noAnswer = `no answer within ${target.timeoutMs} ms`;
+  const socket = await hedgedConnect(open, target.timeoutMs).catch((error: unknown) => {
+    throw error instanceof KvStoreError ? error : unreachable(target, messageOf(error) || "connection refused");
+  });
+  if (!socket) throw unreachable(target, noAnswer);
+  if (!tls) return socket;
   return new Promise((resolve, reject) => {
-    let isReached = false;
     const fail = (why: string): void => {
       socket.destroy();
-      reject(isReached ? noTls(target, why) : unreachable(target, why));
+      reject(noTls(target, why));
     };
-    socket.setTimeout(target.timeoutMs, () => fail(`no answer within ${target.timeoutMs} ms`));
-    socket.once("error", (error: Error & { reason?: string }) =>
-      fail(error.reason ?? (messageOf(error) || "connection refused")),
-    );
-    socket.once("connect", () => {
-      isReached = true;
-    });
-    socket.once(tls ? "secureConnect" : "connect", () => {
+    socket.setTimeout(target.timeoutMs, () => fail(noAnswer));
+    socket.once("error", (error: Error & { reason?: string }) => fail(error.reason ?? messageOf(error)));
+    socket.once("secureConnect", () => {
       socket.removeAllListeners("error");
       socket.removeAllListeners("timeout");
       resolve(socket);
