@@ -115,3 +115,17 @@ it("a replica tells how much of a snapshot has arrived", async () => {
   );
   expect(seen).toEqual([3, 5]);
 });
+
+it.each([
+  ["its format", () => 2, 2],
+  ["format 0 if it fails to name one, as earlier releases do", () => expect.unreachable(), 0],
+])("a state machine that prefers snapshots sends an empty replica %s", async (_, get, format) => {
+  const { machine } = await primaryWithLog(20_000);
+  const [prefersSnapshot, snapshot] = [vi.fn(() => true), vi.spyOn(machine, "snapshot")];
+  Object.defineProperties(machine, { snapshotFormat: { value: 3 }, prefersSnapshot: { get: prefersSnapshot } });
+  await until(() => prefersSnapshot.mock.calls.length > 0, "a tick");
+  const stateMachine = Object.defineProperty(new ListMachine(), "snapshotFormat", { get });
+  await group.start("b", { stateMachine });
+  await until(() => stateMachine.list.length === COUNT, "all entries");
+  expect(snapshot.mock.calls).toEqual([["a snapshot for b", format]]);
+});

@@ -28,12 +28,15 @@ export async function scrubSegment(segment: Extent, pace: Pace): Promise<void> {
 
 async function checkRecords({ path, firstIndex, nextIndex, end }: Extent, pace: Pace): Promise<void> {
   const header = headerOf(firstIndex);
-  if (!header.equals(await read(path, 0, header.length))) throw corrupt(path, "its header is wrong", 0);
+  if (!header.equals(await read(path, 0, Buffer.alloc(header.length)))) throw corrupt(path, "its header is wrong", 0);
+  // A new buffer for each read would start a full garbage collection every few MiB.
+  const reused = Buffer.alloc(Math.min(WINDOW_BYTES, end));
   let index = firstIndex;
   for (let offset = header.length; index < nextIndex; await pace(offset / end)) {
-    let window = await read(path, offset, Math.min(WINDOW_BYTES, end - offset));
+    let window = await read(path, offset, reused.subarray(0, end - offset));
     const firstBytes = window.length < RECORD_HEADER_BYTES ? 0 : recordBytesAt(window, 0);
-    if (firstBytes > window.length && firstBytes <= end - offset) window = await read(path, offset, firstBytes);
+    if (firstBytes > window.length && firstBytes <= end - offset)
+      window = await read(path, offset, Buffer.alloc(firstBytes));
     let at = 0;
     for (; index < nextIndex && verifyRecord(window, at, index); index++) at += recordBytesAt(window, at);
     if (at === 0) throw corrupt(path, `record ${index} is unreadable`, offset);
@@ -42,11 +45,11 @@ async function checkRecords({ path, firstIndex, nextIndex, end }: Extent, pace: 
 }
 
 /** Opens the file for each read: an open one would keep a dropped segment's space for as long as the scrubber pauses. */
-async function read(path: string, offset: number, length: number): Promise<Buffer> {
+async function read(path: string, offset: number, target: Buffer): Promise<Buffer> {
   let file: FileHandle | undefined;
   try {
     file = await open(path, "r");
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, offset);
+    const { buffer, bytesRead } = await file.read(target, 0, target.length, offset);
     return buffer.subarray(0, bytesRead);
   } catch (error) {
     throw codeOf(error) === "ENOENT" ? corrupt(path, "the file is missing") : error;

@@ -1,17 +1,18 @@
 /** The archive of real members: through failovers, forks of the history, restores, and moves of slots. */
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { cp, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { type LogEntry, restoreBackup, verifyBackups } from "@coracle/backup/archive";
 import { eventually, tempDir, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ContentDigest } from "../src/archive/content.ts";
+import { BASE_FILE, ContentDigest, PAGES_FILE } from "../src/archive/content.ts";
 import { backupSystemAt } from "../src/archive/system.ts";
 import { stageRestore } from "../src/backup/upload.ts";
 import { Client, callOnce } from "../src/client/client.ts";
 import { ProcessGroup } from "../src/testing/process-group.ts";
 import { moment, startArchive, stringsIn, systemOf } from "./support/archive.ts";
 import { Group } from "./support/group.ts";
+import { flipBits } from "./support/pages.ts";
 import { callOn, connectTo, ShardedStore } from "./support/shards.ts";
 
 const dir = tempDir(beforeAll, afterAll);
@@ -153,6 +154,29 @@ describe("without shards", () => {
         await expect(restarted.readLog(0, after, signal)).rejects.toMatchObject({ code: "log-gap" });
       expect(await restarted.readLog(0, last, signal)).toMatchObject({ entries: [] });
     });
+  });
+
+  it("takes rows while a member knows no pages, and verifies one kind against the other", async () => {
+    await using store = await ShardedStore.create({ shards: 1 });
+    const member = (await store.primary(0)).replica.store;
+    await setBoth(store, "1");
+    member.baseBackup = undefined;
+    await using archive = await startArchive(store);
+    const files = () => readdir(archive.options.scratch, { recursive: true });
+    const fileOf = async (name: string) => (await files()).find((path) => path.endsWith(name));
+    expect([await fileOf(BASE_FILE), await fileOf(PAGES_FILE)]).toEqual([expect.any(String), undefined]);
+    delete member.baseBackup;
+    await setBoth(store, "flipped");
+    await archive.takeBase();
+    await archive.flush();
+    const outcomes = async () =>
+      (await verifyBackups(archive.system, archive.options)).checks.map(({ outcome }) => outcome);
+    expect(await outcomes()).toEqual(["passed", "passed", "passed"]);
+
+    const path = join(archive.options.scratch, await fileOf(PAGES_FILE));
+    flipBits(path, (await readFile(path)).indexOf("flipped"));
+    expect(await outcomes()).toEqual(["failed", "passed", "failed"]);
+    expect(await archive.stringsAt()).toEqual(both("flipped"));
   });
 
   it("refuses a base backup that is cut short", async () => {

@@ -38,6 +38,8 @@ const ORDER_FLAGS = 0x7e;
 /** What a row costs beside its bytes. */
 const ROW_COST_BYTES = 128;
 const MAX_RUN_BYTES = 64 * 1024;
+/** All walks share it, so `onRow` must not begin another. */
+const runBuffer = Buffer.alloc(MAX_RUN_BYTES);
 
 export interface WalkOptions {
   /** For messages. */
@@ -63,7 +65,7 @@ export class TreeWalk {
   readonly #file: DataFile;
   readonly #options: WalkOptions;
   readonly #compare: KeyOrder;
-  /** One for each level of the tree, number 0 for large values, and the last for runs. */
+  /** One for each level of the tree, and number 0 for large values. */
   readonly #buffers: Buffer[] = [];
   readonly #row = new PageRow();
   /** Adjacent leaves that were read together, in this slice. */
@@ -135,7 +137,7 @@ export class TreeWalk {
     let pages = 1;
     while (pages < maxPages && childOf(bytes, nodeAt(bytes, index + pages)) === first + pages) pages++;
     if (pages === 1) return;
-    const target = this.#buffer(MAX_DEPTH + 1, MAX_RUN_BYTES).subarray(0, pages * pageBytes);
+    const target = runBuffer.subarray(0, pages * pageBytes);
     this.#run = { first, end: first + pages, bytes: this.#file.read(target, first * pageBytes) };
   }
 

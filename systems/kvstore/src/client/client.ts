@@ -287,6 +287,6 @@ export async function* chunksFrom(client: Client): AsyncGenerator<Buffer> {
     if (chunk instanceof ReplyError) throw new KvStoreError("refused", chunk.message);
     if (!(chunk instanceof Uint8Array)) throw new KvStoreError("protocol", "The server ended the snapshot early.");
     if (chunk.length === 0) return;
-    yield Buffer.from(chunk);
+    yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
   }
 }

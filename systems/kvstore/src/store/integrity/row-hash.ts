@@ -4,7 +4,7 @@ import { copyRange } from "../../buffers.ts";
 import { setUint32 } from "../bytes.ts";
 import { CHECKSUM_BYTES } from "../row-checksum.ts";
 
-const JOINED_BYTES = 32 * 1024;
+const JOINED_BYTES = 16 * 1024;
 
 /** SHA-256 of each row's two lengths, key and value. A call into OpenSSL costs more than a short row, so they are joined. */
 export class RowHash {

@@ -1,6 +1,7 @@
 /** Scrubs a page copy as it streams by: its pieces, its trees, each row's checksum, the expiry indexes and the metadata. */
 import { PackedPages, type VisitRow } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
+import { expectGarbage } from "../garbage.ts";
 import { RowChecks, WRONG_INDEX } from "../integrity/row-checks.ts";
 import { isMetadataIntact, isRestoring, readPosition, readProgress, readRestoreState } from "../meta-table.ts";
 import { badSnapshot, MAX_FRAME_BYTES } from "../snapshot.ts";
@@ -30,6 +31,7 @@ export class CopyScrub {
 
   /** Yields what the chunk completes. `position` is in the data file. */
   *read(chunk: Uint8Array): Generator<CopyPart> {
+    expectGarbage();
     for (const payload of this.#pieces.read(chunk))
       if (this.#begun) {
         const { position } = this.#begun.pages;

@@ -8,6 +8,7 @@ import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { corrupt } from "../damage.ts";
 import { type DatabaseDirectory, DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "../databases/directory.ts";
+import { expectGarbage } from "../garbage.ts";
 import {
   checkDataRow,
   checkKey,
@@ -76,6 +77,7 @@ async function* piecesOf(version: FileVersion, dir: string, { header, skippedTab
   };
   const pace = createPace(1);
   for (const _ of version.check({ tables: ALL_TABLES, skippedTables, visitTable })) {
+    expectGarbage();
     yield* pieces.take();
     // A run of deleted rows makes no pieces.
     await pace();
