@@ -158,15 +158,16 @@ describe("without shards", () => {
 
   it("takes rows while a member knows no pages, and verifies one kind against the other", async () => {
     await using store = await ShardedStore.create({ shards: 1 });
-    const member = (await store.primary(0)).replica.store;
-    await setBoth(store, "1");
+    const primary = await store.primary(0);
+    const member = primary.replica.store;
+    await callOn(primary, "MSET", "a", "1", "b", "1");
     member.baseBackup = undefined;
     await using archive = await startArchive(store);
     const files = () => readdir(archive.options.scratch, { recursive: true });
     const fileOf = async (name: string) => (await files()).find((path) => path.endsWith(name));
     expect([await fileOf(BASE_FILE), await fileOf(PAGES_FILE)]).toEqual([expect.any(String), undefined]);
     delete member.baseBackup;
-    await setBoth(store, "flipped");
+    await callOn(primary, "MSET", "a", "flipped", "b", "flipped");
     await archive.takeBase();
     await archive.flush();
     const outcomes = async () =>

@@ -259,14 +259,18 @@ describe("a base backup", () => {
     expect((await pagesOf(store)).includes("SECRET")).toBe(false);
   });
 
-  it.each([PAGES_FILE, BASE_FILE])("in %s is installed only with its digest, and can be adopted", async (file) => {
-    const [source, store, dir] = [await filled(100), await filled(200), tempDir()];
+  it.each([PAGES_FILE, BASE_FILE])("in %s is installed only with its digest", async (file) => {
+    const [source, dir] = [await filled(100), tempDir()];
     const base = await baseOf(source, file);
     await expect(installBase(dir, { ...base, digest: "other" })).rejects.toMatchObject(BAD);
     expect(existsSync(dataFileIn(dir))).toBe(false);
-    expect(await installBase(dir, base)).toEqual({ position: base.position, digest: base.digest, keys: 103 });
-    await store.adopt(dir);
-    expect(await rowsOf(store)).toBe(await rowsOf(source));
+    expect(await installBase(dir, base)).toEqual({
+      position: base.position,
+      digest: base.digest,
+      keys: 103,
+      expired: 0,
+    });
+    expect(await rowsOf(await open(dir))).toBe(await rowsOf(source));
   });
 
   it.each([false, true])("goes on with its next piece, unless a kept one is spoilt: %s", async (isSpoilt) => {

@@ -1,6 +1,6 @@
 /** Puts another data file in the place of an open store's. Nothing may write to LMDB meanwhile. */
 import { renameSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { syncPath } from "@coracle/base/files";
 import { dataFileIn, emptyDataFile } from "@coracle/base/lmdb";
@@ -42,9 +42,8 @@ export async function installPages(store: StoreParts, at: Position, chunks: Asyn
 }
 
 /** Takes the data file of `folder`, which nobody has open. Resolves once that is durable, and the former is freed. */
-export async function swapFile({ dir, lmdb, tables, writer, onReplaced, onLost }: StoreParts, folder: string) {
+async function swapFile({ dir, lmdb, tables, writer, onReplaced, onLost }: StoreParts, folder: string) {
   await syncPath(dataFileIn(folder));
-  await rm(join(folder, LOCK_FILE), { force: true });
   await writeFile(join(folder, LOCK_FILE), Buffer.alloc(LOCK_BYTES));
   await writer.close();
   for (const copy of lmdb.copies) await copy.abort(new KvStoreError("ended", "The member's data is being replaced."));

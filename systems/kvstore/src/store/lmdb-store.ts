@@ -16,7 +16,6 @@ import { isNearlyFull } from "./disk-errors.ts";
 import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
 import type { DecodedOperation } from "./entry.ts";
-import { swapFile } from "./file-swap.ts";
 import { featuresOf } from "./format-features.ts";
 import { hasShardsFormat } from "./format-mark.ts";
 import { DIGEST_VERSION, digestPart } from "./integrity/content-digest.ts";
@@ -35,7 +34,7 @@ import { PAGES_FORMAT } from "./page-copy/pieces.ts";
 import { bytesOfTables, type FileUse } from "./pages.ts";
 import { type BaseState, isResultOf, type PreparedEntry, replayNotifications } from "./prepared.ts";
 import { dropEarlierReplies } from "./reply-limit.ts";
-import { checkResumable, clearInterruptedRestore, installSnapshot, replaceData } from "./restore.ts";
+import { checkResumable, clearInterruptedRestore, installSnapshot } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
 import { otherTableSet, StagedRestore } from "./staged-restore.ts";
@@ -424,15 +423,7 @@ export class LmdbStore implements Store {
     return snapshotOf(this.#lmdb, this.dir, kind, owner);
   }
 
-  restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#replaceData(() => installSnapshot(this.#parts, at, chunks));
-  }
-
-  adopt(dir: string): Promise<void> {
-    return this.#replaceData(() => swapFile(this.#parts, dir));
-  }
-
-  async #replaceData(install: () => Promise<void>): Promise<void> {
+  async restore(at: Position, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#isRestoring = true;
     // The snapshot is written by this thread, so it would not reach the copy.
     this.#compactor.cancel("the member is copying the primary's data");
@@ -442,7 +433,7 @@ export class LmdbStore implements Store {
       await this.#writeBehind.discard();
       this.#applied = ORIGIN;
       this.#resumed = undefined;
-      await replaceData(this.#parts, install);
+      await installSnapshot(this.#parts, at, chunks);
       this.#timeMs = readTime(this.#lmdb.meta);
       this.#applied = readPosition(this.#lmdb.meta, this.dir);
     } finally {

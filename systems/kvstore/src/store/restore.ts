@@ -19,33 +19,26 @@ import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
 import { otherTableSet } from "./staged-restore.ts";
 
 /**
- * Empties the store, and runs `install`. If that rejects, the store stays empty. Its metadata (meta-table.ts) says which
- * tables are live afterwards. Nothing else may write to LMDB meanwhile.
+ * Takes pages or rows. Rejects with `bad-snapshot` or `disk-full`, and then leaves the store empty. The store's metadata
+ * (meta-table.ts) says which tables are live afterwards. Nothing else may write to LMDB meanwhile.
  */
-export async function replaceData({ lmdb, tables }: StoreParts, install: () => Promise<void>): Promise<void> {
-  wipe(lmdb, tables, markRestoring);
-  try {
-    await install();
-  } catch (error) {
-    wipe(lmdb, tables, unmarkRestoring);
-    throw error;
-  } finally {
-    renew(tables);
-  }
-}
-
-/** Takes pages or rows, within `replaceData`. Rejects with `bad-snapshot` or `disk-full`. */
 export async function installSnapshot(
   store: StoreParts,
   at: Position,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<void> {
+  const { lmdb, tables } = store;
   const source = withoutEmpty(chunks);
+  wipe(lmdb, tables, markRestoring);
   try {
     const first = await source.next();
     await (isPageCopy(first.value?.[0]) ? installPages : installRows)(store, at, beginningWith(first, source));
+  } catch (error) {
+    wipe(lmdb, tables, unmarkRestoring);
+    throw error;
   } finally {
     await source.return(undefined);
+    renew(tables);
   }
 }
 

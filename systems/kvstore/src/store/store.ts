@@ -108,8 +108,6 @@ export interface Store extends StateMachine {
   backup(owner?: string): ReturnType<StateMachine["snapshot"]>;
   /** A page copy without deleted values, on which the log can be replayed. `restore` takes it. */
   baseBackup?(owner?: string): ReturnType<StateMachine["snapshot"]>;
-  /** Like `restore`, but moves in the data file of a closed store's folder on the same disk, which it does not check. */
-  adopt?(dir: string): Promise<void>;
   /**
    * Replaces the data file by one without free pages, while reads and writes go on (compaction.ts). Rejects with
    * `disk-full` before it begins if the copy can't fit, with `busy`, or with whatever has ended it. No data is lost then.
@@ -119,8 +117,6 @@ export interface Store extends StateMachine {
   onFileReplaced(listener: () => void): void;
   close(): Promise<void>;
 }
-
-export type OpenStore = Store & Required<Pick<Store, "baseBackup" | "adopt">>;
 
 export interface StoreOptions extends DamageOptions {
   /** Folder of the data; created when missing. */
@@ -149,7 +145,7 @@ const lock = (dir: string): Promise<() => Promise<void>> =>
   });
 
 /** Rejects with KvStoreError `locked`, `damaged` or `disk-full`, and then has changed nothing. */
-export async function openStore(options: StoreOptions): Promise<OpenStore> {
+export async function openStore(options: StoreOptions): Promise<Store> {
   const { dir } = options;
   await mkdir(dir, { recursive: true });
   const unlock = await lock(dir);
