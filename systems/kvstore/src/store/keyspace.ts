@@ -28,6 +28,11 @@ export interface RangeQuery {
   readonly keysOnly?: boolean | undefined;
   /** Makes a long scan several times faster, but each row's bytes are only valid until the next row is read. */
   readonly reusesBuffers?: boolean | undefined;
+  /**
+   * For a walk that keeps no values, and so is charged no memory. A short string without expiry may come back empty,
+   * though its checksum is verified.
+   */
+  readonly omitsStrings?: boolean | undefined;
   /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean | undefined;
   /** Promises that the range lies within one table of one collection, which may then be cached (scan-cache.ts). */
@@ -36,7 +41,7 @@ export interface RangeQuery {
 
 /** The query with other bounds. Spreading objects of so many shapes would take longer than the search in LMDB. */
 export const withBounds = (
-  { afterStart, isReverse, keysOnly, reusesBuffers, withRemoved, isInOneGroup }: RangeQuery,
+  { afterStart, isReverse, keysOnly, reusesBuffers, omitsStrings, withRemoved, isInOneGroup }: RangeQuery,
   start: Uint8Array | undefined,
   end: Uint8Array | undefined,
   includeEnd: boolean | undefined,
@@ -50,6 +55,7 @@ export const withBounds = (
   isReverse,
   keysOnly,
   reusesBuffers,
+  omitsStrings,
   withRemoved,
   isInOneGroup,
 });

@@ -164,7 +164,7 @@ export class LayeredKeyspace extends KeyspaceTime implements Keyspace {
       chargeSteps(ROW_STEPS, row.stored.length);
       if (isExpired(row.stored, this.now) || (hasHidden && this.ownership.isForeign(row.key))) continue;
       if (isWholeAbove(row.stored, LONG_BYTES)) this.suggestSplit(row.key, row.stored.length, "read", database);
-      chargeLoadedMemory(rowMemory(row));
+      if (!query.omitsStrings) chargeLoadedMemory(rowMemory(row));
       yield row;
       if (--left <= 0) return;
     }

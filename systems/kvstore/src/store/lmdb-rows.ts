@@ -9,8 +9,8 @@ import type { ExpiringKey } from "./layer.ts";
 import { meanRowBytesOf } from "./pages.ts";
 import type { ReadAhead } from "./read-ahead.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
-import { CHECKSUM_BYTES, checksum, verifyChecksum, withChecksum } from "./row-checksum.ts";
-import { firstExpiryIn, isCollection, MAX_HEADER_BYTES } from "./value.ts";
+import { CHECKSUM_BYTES, checksum, isShortAndIntact, verifyChecksum, withChecksum } from "./row-checksum.ts";
+import { firstExpiryIn, isCollection, MAX_HEADER_BYTES, NO_EXPIRY_TAG } from "./value.ts";
 
 export type Table = Database<Buffer, Buffer>;
 type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
@@ -84,6 +84,7 @@ export function rowTableOf(
   };
   const verified = (key: Uint8Array, row: Buffer): Buffer => verifyChecksum(key, row) ?? damaged(key);
   const copying = verifying(data, damaged, copyOfRange, ownBytes);
+  const omitting = verifying(data, damaged, copyOfRange, ownBytes, true);
   const find = (key: Uint8Array, from = view()): Buffer | undefined => {
     try {
       readAhead.beforeLookup(key);
@@ -116,7 +117,7 @@ export function rowTableOf(
       return bytes && bytes.length - CHECKSUM_BYTES;
     },
     *rows(query, transaction = view()?.transaction) {
-      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : copying;
+      const walked = query.reusesBuffers ? reusingBuffers(data, damaged) : query.omitsStrings ? omitting : copying;
       const options = optionsOf(query, transaction);
       const onRow = query.isReverse ? undefined : readAhead.beginScan();
       try {
@@ -175,6 +176,8 @@ function reusingBuffers(table: Table, damaged: (key: Uint8Array) => never): Tabl
   return verifying(table, damaged, keys.copyOf.bind(keys), values.copyOf.bind(values));
 }
 
+const EMPTY_STRING = Buffer.of(NO_EXPIRY_TAG);
+
 type Copy = (source: Buffer, start: number, end: number) => Buffer;
 
 /** lmdb gives a row of this length a buffer of its own, unless it marks the buffer as the one that it reuses. */
@@ -182,7 +185,13 @@ const ownBytes: Copy = (row, start, end) =>
   end > MAX_VERIFIED_BYTES && !("isGlobal" in row) ? row.subarray(start, end) : copyOfRange(row, start, end);
 
 /** A view of the table whose scans yield verified values. lmdb's own copy of a short row takes longer than its search. */
-function verifying(table: Table, damaged: (key: Uint8Array) => never, copyKey: Copy, copyValue: Copy): Table {
+function verifying(
+  table: Table,
+  damaged: (key: Uint8Array) => never,
+  copyKey: Copy,
+  copyValue: Copy,
+  omitsStrings = false,
+): Table {
   let key: Buffer = EMPTY;
   const readKey: typeof keyEncoder.readKey = (source, start, end) => {
     key = copyKey(source as Buffer, start + 1, Math.max(start + 1, end));
@@ -191,6 +200,7 @@ function verifying(table: Table, damaged: (key: Uint8Array) => never, copyKey: C
   // lmdb reads a row's key first. With `decoderCopies`, it passes its own buffer, of which `length` bytes are the row.
   const decode = (row: Buffer, length: number): Buffer => {
     const end = length - CHECKSUM_BYTES;
+    if (omitsStrings && row[0] === NO_EXPIRY_TAG && isShortAndIntact(key, row, end)) return EMPTY_STRING;
     const stored = end < 0 ? damaged(key) : copyValue(row, 0, end);
     return uint32At(row, end) === checksum(key, stored) ? stored : damaged(key);
   };

@@ -34,8 +34,11 @@ export function checksum(key: Uint8Array, stored: Uint8Array): number {
   return (stored.length < LONG_BYTES ? crc32 : vectorCrc32)(stored, ~ofKey >>> 0);
 }
 
-function advance(crc: number, bytes: Uint8Array): number {
-  const { length } = bytes;
+/** Whether the row's value, which ends there, is short and has the right checksum. It needs no view or copy. */
+export const isShortAndIntact = (key: Uint8Array, row: Buffer, end: number): boolean =>
+  end > 0 && end <= SHORT_BYTES && ~advance(advance(-1, key), row, end) >>> 0 === uint32At(row, end);
+
+function advance(crc: number, bytes: Uint8Array, length = bytes.length): number {
   let next = crc;
   let i = 0;
   for (; i + 4 <= length; i += 4)

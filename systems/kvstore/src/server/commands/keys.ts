@@ -47,7 +47,7 @@ function scan(space: ReadableKeyspace, args: Args, cursors: ScanCursors): Reply 
   const keys: Buffer[] = [];
   let [seen, seenBytes] = [0, 0];
   let last: Buffer | undefined;
-  for (const { key, stored } of exemptFromMemoryLimit(space.range({ start: cursors.find(space, cursor) }))) {
+  for (const { key, stored } of space.range({ start: cursors.find(space, cursor), omitsStrings: true })) {
     if (last && (seen >= count || seenBytes >= MAX_PAGE_BYTES)) return [cursors.keep(positionBetween(last, key)), keys];
     if ((match?.matches(latin1(key)) ?? true) && (type === undefined || typeOf(stored) === type)) keys.push(key);
     seen++;
