@@ -80,14 +80,14 @@ it.runIf(isGnu)(
 it("every image name in the manifests maps to a system's program", async () => {
   const found = (await images()).map(({ system, command, names }) => [system, command, ...names].join(" "));
   expect(found).toEqual([
-    "blockchain blockchain blockchain-node:0.3.0 blockchain-node:latest coracle/blockchain:0.3.0",
-    "kvstore kvstore coracle/kvstore:0.3.0",
-    "mezo mezod coracle/mezo:0.3.0",
-    "mojave mojave-node coracle/mojave-node:0.3.0",
-    "mojave mojave-prover coracle/mojave-prover:0.3.0",
-    "mojave mojave-sequencer coracle/mojave-sequencer:0.3.0",
-    "mojave mojave-signer coracle/mojave-signer:0.3.0",
-    "whitewater whitewater whitewater:0.3.0 whitewater:1",
+    "blockchain blockchain blockchain-node:0.4.0 blockchain-node:latest coracle/blockchain:0.4.0",
+    "kvstore kvstore coracle/kvstore:0.4.0",
+    "mezo mezod coracle/mezo:0.4.0",
+    "mojave mojave-node coracle/mojave-node:0.4.0",
+    "mojave mojave-prover coracle/mojave-prover:0.4.0",
+    "mojave mojave-sequencer coracle/mojave-sequencer:0.4.0",
+    "mojave mojave-signer coracle/mojave-signer:0.4.0",
+    "whitewater whitewater whitewater:0.4.0 whitewater:1",
   ]);
 });
 

@@ -70,7 +70,7 @@ describe("the Kubernetes manifests", () => {
     find("PersistentVolumeClaim", "backup-pvc");
     expect(set.spec).toMatchObject({ replicas: 3, serviceName: "kvstore-headless" });
     expect(pod.initContainers[0]).toMatchObject({ name: "init-kvstore", args: ["init-role", "--dir", "/pod-info"] });
-    expect(container).toMatchObject({ name: "kvstore", args: ["server"], image: "coracle/kvstore:0.3.0" });
+    expect(container).toMatchObject({ name: "kvstore", args: ["server"], image: "coracle/kvstore:0.4.0" });
     const [claim] = set.spec.volumeClaimTemplates;
     expect(claim).toMatchObject({ metadata: { name: "data" }, spec: { resources: { requests: { storage: "50Gi" } } } });
     expect(claim.spec).not.toHaveProperty("storageClassName");

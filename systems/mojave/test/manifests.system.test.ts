@@ -43,7 +43,7 @@ it("the manifests have the expected files and objects", () => {
   expect([replicas, container.name, container.image]).toEqual([
     2,
     "mojave-sequencer",
-    "coracle/mojave-sequencer:0.3.0",
+    "coracle/mojave-sequencer:0.4.0",
   ]);
   expect(volumeClaimTemplates[0].metadata).toEqual({ name: "sequencer-datadir", labels: { app: "mojave-sequencer" } });
   expect(volumeClaimTemplates[0].spec.resources.requests.storage).toBe("20Gi");
