@@ -7,7 +7,7 @@
  * Nothing is ever sent twice: a request that fails breaks all streams, as a broken TCP connection would.
  */
 import { Duplex } from "node:stream";
-import { EMPTY } from "../../buffers.ts";
+import { allocate, EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 
 const FRAMES = ["open", "data", "credit", "rest", "retire", "end", "close", "listen"] as const;
@@ -164,7 +164,7 @@ export class Tunnel {
 
   /** Copies the payload, since a connection uses its buffers again once a write has returned. */
   #enqueue(frame: Frame, id: number, payload: Buffer = EMPTY): void {
-    const bytes = Buffer.allocUnsafe(HEADER_BYTES + payload.length);
+    const bytes = allocate(HEADER_BYTES + payload.length);
     bytes[0] = FRAMES.indexOf(frame);
     bytes.writeUInt32BE(id, 1);
     bytes.writeUInt32BE(payload.length, 5);

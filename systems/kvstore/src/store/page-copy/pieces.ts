@@ -78,7 +78,7 @@ export class PieceWriter {
   }
 }
 
-const newPiece = (): Buffer => Buffer.allocUnsafeSlow(AT.payload + PIECE_BYTES);
+const newPiece = (): Buffer => Buffer.alloc(AT.payload + PIECE_BYTES);
 
 /** Takes chunks of any size. Throws `bad-snapshot`. */
 export class PieceReader {
