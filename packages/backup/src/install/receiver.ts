@@ -1,8 +1,9 @@
 /** A member's end of an installation: it answers the agent, and keeps the staged copy and its receipt. */
-import { lstat, mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Duplex } from "node:stream";
 import { createSerialQueue } from "@coracle/base/async";
+import { sizeOfFolder } from "@coracle/base/disk";
 import { replaceFile, syncPath } from "@coracle/base/files";
 import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
@@ -103,7 +104,7 @@ export class InstallReceiver {
       await this.#handlers[method as keyof Requests](...decodeMessage<never>(payload));
     });
     await this.#staging?.settled();
-    const roomBytes = (await this.#options.installer.freeBytes()) + (await sizeOfFolder(this.#copyDir));
+    const roomBytes = (await this.#options.installer.freeBytes()) + (await sizeOfFolder(this.#copyDir).catch(() => 0));
     const { headway, wanted, failure } = this.#staging ?? {};
     return encodeMessage({
       ...this.state,
@@ -179,10 +180,3 @@ export class InstallReceiver {
 }
 
 const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
-
-/** Files come and go meanwhile. */
-async function sizeOfFolder(dir: string): Promise<number> {
-  const names = await readdir(dir, { recursive: true }).catch(() => []);
-  const files = await Promise.all(names.map((name) => lstat(join(dir, name)).catch(() => undefined)));
-  return files.reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
-}
