@@ -249,7 +249,7 @@ it("shows only what the next primary has, if the role moves in the middle of a p
   let count = 0;
   for (const reply of replies)
     if (reply.startsWith(":")) expect(reply).toBe(`:${++count}`);
-    else expect(reply).toMatch(new RegExp(`^\\$\\d ${count}$|^-(MOVED|CLUSTERDOWN)`));
+    else expect(reply).toMatch(new RegExp(`^\\$\\d ${count}$|^-(MOVED|READONLY .* no primary now)`));
   expect(count).toBeGreaterThan(0);
   expect(count).toBeLessThan(1100);
   expect(await run("incrby n 0", (await group.settled()).replica.server.port)).toEqual([`:${count}`]);
