@@ -1,6 +1,7 @@
 /**
  * Sidekiq, Celery and BullMQ work through a Service that follows two seconds late, as kube-proxy may, while each member
  * has a quarter of a core. Each program adds numbered jobs and runs them, and prints `sent N`, `ran N` or `failed WHY`.
+ * It prints `requeued N` before it runs a job that its own worker has put back.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -84,9 +85,9 @@ function limitMembers(): Set<string> {
 }
 
 function startApplication(name: string, command: string[], url: string) {
-  const seen = { name, sent: [] as string[], ran: [] as string[], failed: [] as string[] };
+  const seen = { name, sent: [] as string[], ran: [] as string[], requeued: [] as string[], failed: [] as string[] };
   start(command, { REDIS_URL: url, C_FORCE_ROOT: "1" }, ([what, ...rest]) => {
-    if (what === "sent" || what === "ran" || what === "failed") seen[what].push(rest.join(" "));
+    if (what === "sent" || what === "ran" || what === "requeued" || what === "failed") seen[what].push(rest.join(" "));
   });
   return seen;
 }
@@ -145,10 +146,14 @@ describe.runIf(canRun)("job queues on members that are short of CPU time", () =>
     expect(applications.flatMap(({ name, failed }) => failed.map((why) => `${name}: ${why}`))).toEqual([]);
     expect(service.timesEmpty).toBe(0);
     await expectJobsRun();
-    for (const { name, ran } of applications) expect(new Set(ran).size, name).toBe(ran.length);
+    for (const { name, ran, requeued } of applications) {
+      const countIn = (jobs: string[], job: string) => jobs.filter((each) => each === job).length;
+      const doubled = ran.filter((job) => countIn(ran, job) > 1 + countIn(requeued, job));
+      expect(doubled, name).toEqual([]);
+    }
   }
 
-  it("a switchover costs no error, and every job runs once", async () => {
+  it("a switchover costs no error, and neither loses nor doubles a job", async () => {
     // This one comes through the embedded cluster's own Service, which must not reset it.
     const host = await coracle.ok("kubectl get service -n kvstore kvstore-master -o jsonpath='{.spec.clusterIP}'");
     const errors: Error[] = [];

@@ -14,8 +14,11 @@ def report(line):
     os.write(1, f"{line}\n".encode())
 
 
-@app.task(name="numbered")
-def numbered(number):
+@app.task(name="numbered", bind=True)
+def numbered(self, number):
+    # A worker that reconnects puts back the jobs that it has not acknowledged yet, also one that has run.
+    if self.request.delivery_info.get("redelivered"):
+        report(f"requeued {number}")
     report(f"ran {number}")
 
 
