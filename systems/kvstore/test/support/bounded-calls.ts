@@ -91,7 +91,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "a dry run of all their writes together": ["exec", "restore", "evalsha"],
   "their request, and the meter of each step of a restore": of(
     "replacement",
-    "hold begin part more rows parts more-part single-shard split-strings do freeze renew finish",
+    "hold begin resume drop part more rows parts more-part single-shard split-strings do freeze renew finish",
   ),
   "their request, and the memory of a dry run": of("import", "begin restart apply note finish abort status read"),
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
@@ -99,9 +99,10 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "the memory for unread output": ["spublish", "monitor"],
   "the same, and the patterns that one channel is searched for": ["publish"],
   "a page of keys for each log entry": of("clock", "reset rebase"),
-  "a stream that waits for its reader": ["snapshot", "archive base"],
-  "the size of a batch of the log, and the number of members": of("archive", "log final member"),
-  "a wait of at most a second": of("archive", "watch release"),
+  "a stream that waits for its reader": ["snapshot", "archive base", "archive pages"],
+  "the size of a batch of the log, and the number of members": of("archive", "log final member install"),
+  "a wait of at most a second": [...of("archive", "watch release"), "replacement flush"],
+  "a page of rows for each call": ["replacement sum"],
   "the size of all stored code": [
     ...of("script", "load flush"),
     ...of("function", "load delete flush list stats dump restore"),
