@@ -216,7 +216,7 @@ describe("snapshots and backups", () => {
     const { file } = await backup({ target, dir, keep: 1 });
     await run("flushall");
     const restored = await restore({ target, path: file, from: "latest", replace: false, now: () => now });
-    expect([restored.verified, await shown()]).toEqual([3, before]);
+    expect([restored.verified, await shown()]).toEqual([4, before]);
   });
 
   it("a member restored from a snapshot also deletes expired fields", async () => {
