@@ -10,7 +10,13 @@ import { operation } from "../src/store/operations.ts";
 function meanLatency(commitMs: number, firstWrites: number[], thinkMs?: (client: number) => number): number {
   const delay = new GroupCommitDelay();
   const writes = firstWrites.map((at, client) => ({ at, client }));
-  const due = (now: number) => writes.filter(({ at }) => at <= now);
+  let reportedUntil = -1;
+  const due = (now: number) => {
+    const queued = writes.filter(({ at }) => at <= now);
+    for (const { at } of queued) if (at > reportedUntil) delay.arrived(at);
+    reportedUntil = now;
+    return queued;
+  };
   const latencies: number[] = [];
   for (let now = 0; now < 200 * commitMs; now += commitMs / 50) {
     if (due(now).length === 0) continue;
@@ -37,6 +43,11 @@ describe.each([4, 20, 80])("with commits of %i ms", (commitMs) => {
 
   it("clients that read for a third of that before each write share one commit", () => {
     expect(meanLatency(commitMs, scattered(50, 2), (client) => commitMs * (0.3 + client / 1000))).toBeLessThan(1.1);
+  });
+
+  it.each([1, 5, 25, 45, 49])("clients share one commit again after a pause has split off %i of 50", (late) => {
+    const firstWrites = Array.from({ length: 50 }, (_, client) => (client < late ? commitMs / 2 : 0));
+    expect(meanLatency(commitMs, firstWrites, (client) => commitMs * (0.6 + client / 1000))).toBeLessThan(1.1);
   });
 
   it("one slow client hardly delays the others", () => {

@@ -130,6 +130,7 @@ export class Proposer {
   readonly #hasManyArgs = (operation: Operation): boolean => hasManyArguments(operation, this.#limits);
 
   #enqueue(queued: QueuedWrite): void {
+    this.#commitDelay.arrived(performance.now());
     this.#queue.push(queued);
     this.#queuedBytes += queued.sizeBytes;
     this.#schedule();
