@@ -2,8 +2,9 @@ import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
+import { Worker } from "node:worker_threads";
 import { eventually } from "@coracle/testing";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished } from "vitest";
 import type { AddressPlan } from "../../src/machinery/address-plan.ts";
 import { addressPlan } from "../../src/network/addresses.ts";
 import { claimNetwork, type NetworkClaim } from "../../src/network/claim.ts";
@@ -69,6 +70,26 @@ async function pod(index: number): Promise<string> {
   return address;
 }
 
+/** An echoing pod whose listen queue is full until the returned function is called. */
+async function overloadedPod(host: string): Promise<() => void> {
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  const program = `
+    const { parentPort, workerData: { gate, ...address } } = require("node:worker_threads");
+    require("node:net").createServer((socket) => socket.on("error", () => {}).pipe(socket)).listen(address, () => {
+      parentPort.postMessage("listening");
+      Atomics.wait(gate, 0, 0);
+    });`;
+  const worker = new Worker(program, { eval: true, execArgv: [], workerData: { gate, host, port, backlog: 1 } });
+  onTestFinished(async () => void (await worker.terminate()));
+  await once(worker, "message");
+  // Linux queues one more than the backlog.
+  for (let n = 0; n < 2; n++) await reach(host, port);
+  return () => {
+    Atomics.store(gate, 0, 1);
+    Atomics.notify(gate, 0);
+  };
+}
+
 function publish(name: string, endpoints: readonly EndpointSpec[], extra: object = {}): string {
   const clusterIP = plan.services.at(name.length);
   registry.put("services", service(name, { clusterIP, ports: [{ name: "main", port: 80 }], ...extra }));
@@ -123,6 +144,18 @@ describe("the Service proxy for TCP", () => {
     socket.end(payload);
     const echoed = await buffer(socket);
     expect(echoed.subarray(echoed.indexOf(10) + 1).equals(payload)).toBe(true);
+  });
+
+  test("while a pod's listen queue is full, drops clients that leave, and keeps the data of those that wait", async () => {
+    const address = plan.pods.at(7);
+    const recover = await overloadedPod(address);
+    const ip = publish("full", [{ address }]);
+    const [patient, leaving] = [await reach(ip), await reach(ip)];
+    const payload = Buffer.alloc(300_000, "coracle");
+    patient.write(payload);
+    await expect(text(leaving.end("too late"))).rejects.toThrow("ECONNRESET");
+    recover();
+    expect((await buffer(patient.end())).equals(payload)).toBe(true);
   });
 
   test("refuses connections without endpoints, and serves once there is one", async () => {

@@ -2,6 +2,7 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isLoopback } from "../addresses.ts";
 import type { Address } from "../socket-address.ts";
+import { abandonWithClient } from "./abandon.ts";
 import { Balancer } from "./balancer.ts";
 import { addressKey, endpointsFor, type ListenAddress, type ProxyRow } from "./messages.ts";
 import { reset, splice } from "./splice.ts";
@@ -110,12 +111,11 @@ export class TcpPort {
       ...sourceOf(from),
     });
     const onRefusal = (): void => this.#connect(client, at, tried.add(addressKey(endpoint)));
-    const abandon = (): void => void upstream.destroy();
-    client.once("close", abandon);
-    upstream.once("error", onRefusal);
+    const stopWatching = abandonWithClient(client, upstream);
+    upstream.once("error", stopWatching).once("error", onRefusal);
     upstream.once("connect", () => {
-      client.off("close", abandon);
-      upstream.off("error", onRefusal);
+      stopWatching();
+      upstream.off("error", stopWatching).off("error", onRefusal);
       if (this.#hasEndpoint(addressKey(endpoint))) return this.#forward(client, upstream, endpoint);
       // The endpoint was removed meanwhile.
       upstream.destroy();
