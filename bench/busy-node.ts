@@ -10,7 +10,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { limitCpu, root } from "@coracle/testing";
 import { runClients } from "./busy-node/clients.ts";
-import { type Contender, etcd, kvstore, valkey, whitewater } from "./busy-node/contenders.ts";
+import { type Contender, etcd, kvstore, kvstoreBehindService, valkey, whitewater } from "./busy-node/contenders.ts";
 import { defer, withCleanup } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, threadCpuMicros } from "./harness/processes.ts";
@@ -18,7 +18,16 @@ import { benchmark, fixed, percent, type Row, table } from "./harness/report.ts"
 
 const TIMEOUTS_MS: Record<string, number> = { patient: Number.POSITIVE_INFINITY, timeouts: 1000, switchover: 1000 };
 const SWITCHOVER_AFTER_MS = 3000;
-const HEAD = ["", "cores", "writes a second", "timeouts", "errors", "longest silence, s", "CPU µs each", "main thread"];
+const HEAD = [
+  "",
+  "cores",
+  "writes a second",
+  "timeouts",
+  "other failures",
+  "longest silence, s",
+  "CPU µs each",
+  "main thread",
+];
 
 const phases = Object.keys(TIMEOUTS_MS).join();
 const options = parseOptions({ cores: [0.1, 0.5], only: "", phases, clients: 200, seconds: 30 });
@@ -28,6 +37,7 @@ const { BASELINE } = process.env;
 const CONTENDERS: Record<string, () => Promise<Contender>> = {
   Valkey: valkey,
   kvstore: () => kvstore(root),
+  "kvstore behind a Service": kvstoreBehindService,
   ...(BASELINE && { "baseline kvstore": () => kvstore(BASELINE) }),
   etcd,
   whitewater: () => whitewater(root),
@@ -59,11 +69,16 @@ async function runPhase(name: string, contender: Contender, cores: number, phase
   if (!timeoutMs) throw new RangeError(`There is no phase ${phase}. Choose from ${phases}.`);
   const busiest = trackBusiest(contender.pids);
   const title = phase === "switchover" ? trySwitchover(contender) : phase;
-  const { writes, timeouts, errors, silenceMs } = await runClients(contender.connect, { clients, seconds, timeoutMs });
+  const { writes, timeouts, failures, silenceMs } = await runClients(contender.connect, {
+    clients,
+    seconds,
+    timeoutMs,
+  });
   const { micros, mainMicros } = busiest();
-  const counts = [writes / seconds, timeouts, errors].map((count) => fixed(count));
+  const counts = [writes / seconds, timeouts].map((count) => fixed(count));
+  const kinds = [...failures].map(([kind, count]) => `${fixed(count)} ${kind}`).join(", ") || "none";
   const costs = [fixed(micros / writes), percent(mainMicros / micros)];
-  return [`${name}, ${await title}`, cores, ...counts, fixed(silenceMs / 1000, 1), ...costs];
+  return [`${name}, ${await title}`, cores, ...counts, kinds, fixed(silenceMs / 1000, 1), ...costs];
 }
 
 await benchmark(async () => {

@@ -6,15 +6,16 @@ import { inParallel } from "../harness/measure.ts";
 const RETRY_MS = 50;
 
 export interface Writer {
-  /** Resolves with whether the write was acknowledged: with false at the latest after `close`. */
-  write(): Promise<boolean>;
+  /** Resolves with the kind of failure, or with undefined for an acknowledgement; at the latest after `close`. */
+  write(): Promise<string | undefined>;
   close(): void;
 }
 
 export interface Outcome {
   writes: number;
   timeouts: number;
-  errors: number;
+  /** How often each other kind of failure came. */
+  readonly failures: Map<string, number>;
   /** The longest time in which no client got an acknowledgement. */
   silenceMs: number;
 }
@@ -24,7 +25,7 @@ export async function runClients(
   connect: (client: number) => Promise<Writer>,
   { clients, seconds, timeoutMs }: { readonly clients: number; readonly seconds: number; readonly timeoutMs: number },
 ): Promise<Outcome> {
-  const outcome = { writes: 0, timeouts: 0, errors: 0, silenceMs: 0 };
+  const outcome = { writes: 0, timeouts: 0, failures: new Map<string, number>(), silenceMs: 0 };
   let heardAt = performance.now();
   const end = heardAt + 1000 * seconds;
   const hear = (now: number): void => {
@@ -40,7 +41,8 @@ export async function runClients(
     };
     const timeout = setTimeout(giveUp, Math.min(timeoutMs, 2000 * seconds));
     const deadline = setTimeout(giveUp, end - performance.now() + RETRY_MS);
-    while ((await writer.write()) && performance.now() < end) {
+    let failure = await writer.write();
+    for (; !failure && performance.now() < end; failure = await writer.write()) {
       outcome.writes++;
       hear(performance.now());
       timeout.refresh();
@@ -48,9 +50,10 @@ export async function runClients(
     clearTimeout(timeout);
     clearTimeout(deadline);
     writer.close();
-    if (performance.now() >= end) return;
-    outcome[hasTimedOut ? "timeouts" : "errors"]++;
-    if (!hasTimedOut) await sleep(RETRY_MS);
+    if (!failure || performance.now() >= end) return;
+    if (hasTimedOut) return void outcome.timeouts++;
+    outcome.failures.set(failure, (outcome.failures.get(failure) ?? 0) + 1);
+    await sleep(RETRY_MS);
   }
 
   await inParallel(clients, async (client) => {

@@ -4,7 +4,9 @@ import { connect } from "node:net";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { eventually } from "@coracle/testing";
+import type { ProcessGroup } from "../../systems/kvstore/dist/testing/process-group.js";
 import { HOST, startKvstore, startValkey } from "../kvstore/systems.ts";
+import { podProcesses, startBenchCluster } from "../parts/cluster.ts";
 import { callRedis } from "../parts/redis.ts";
 import { Caller, PUT, putOf } from "../whitewater/load.ts";
 import {
@@ -28,16 +30,18 @@ export interface Contender {
 const SCRIPT = "local n = redis.call('INCR', KEYS[1])\nreturn redis.call('PEXPIRE', KEYS[1], 60000 + n)";
 const VALUE = "v".repeat(100);
 
-function redisWriter(port: number, client: number): Writer {
+/** A failure is the first word of the reply, the code of the socket's error, or `closed` for an orderly end. */
+function redisWriter(port: number, client: number, host = HOST): Writer {
   const words = client % 2 ? ["EVAL", SCRIPT, "1", `n:${client}`] : ["SET", `s:${client}`, VALUE];
   const request = `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
-  let settle = (_isAcknowledged: boolean): void => {};
-  const socket = connect({ host: HOST, port, noDelay: true })
-    .on("data", (reply) => settle(String(reply) === (client % 2 ? ":1\r\n" : "+OK\r\n")))
-    .on("error", () => {})
-    .on("close", () => settle(false));
+  let settle = (_failure: string | undefined): void => {};
+  const expected = client % 2 ? ":1\r\n" : "+OK\r\n";
+  const socket = connect({ host, port, noDelay: true })
+    .on("data", (reply) => settle(String(reply) === expected ? undefined : String(reply).split(/\s/)[0]))
+    .on("error", (error: NodeJS.ErrnoException) => settle(error.code ?? error.message))
+    .on("close", () => settle("closed"));
   const write = () =>
-    new Promise<boolean>((resolve) => {
+    new Promise<string | undefined>((resolve) => {
       settle = resolve;
       socket.write(request);
     });
@@ -47,7 +51,14 @@ function redisWriter(port: number, client: number): Writer {
 export async function kvstore(checkout: string): Promise<Contender> {
   const load = (path: string) => import(resolve(checkout, "systems/kvstore/dist", path));
   const { switchover } = await load("cli/switchover.js");
-  let { group, pids, port } = await startKvstore("sync", 3, (await load("testing/process-group.js")).ProcessGroup);
+  const Group: typeof ProcessGroup = (await load("testing/process-group.js")).ProcessGroup;
+  const canRelay = "switchoverDrainSeconds" in (await load("node/settings.js")).SETTINGS;
+  class RelayingGroup extends Group {
+    constructor(options: ConstructorParameters<typeof Group>[0]) {
+      super({ ...options, flags: [...(options.flags ?? []), "--switchover-drain-seconds", "10"] });
+    }
+  }
+  let { group, pids, port } = await startKvstore("sync", 3, canRelay ? RelayingGroup : Group);
   return {
     pids,
     async connect(client) {
@@ -55,6 +66,18 @@ export async function kvstore(checkout: string): Promise<Contender> {
       return redisWriter(port, client);
     },
     switchover: () => switchover({ host: HOST, port, timeoutMs: 10_000 }),
+  };
+}
+
+/** In the pods of an embedded cluster, with their probes and labels, and reached through its proxy. */
+export async function kvstoreBehindService(): Promise<Contender> {
+  const cluster = await startBenchCluster({});
+  await cluster.coracle("up", "kvstore");
+  const { spec } = JSON.parse(await cluster.kubectl("get", "service", "-n", "kvstore", "kvstore-master", "-o", "json"));
+  return {
+    pids: podProcesses(cluster, (args) => args.includes("server")),
+    connect: async (client) => redisWriter(spec.ports[0].port, client, spec.clusterIP),
+    switchover: () => cluster.coracle("switchover", "kvstore"),
   };
 }
 
@@ -85,7 +108,7 @@ async function raftGroup({ ports, pids }: System): Promise<Contender> {
       const port = ports[client % ports.length] as number;
       const caller = new Caller(connect({ host: HOST, port, noDelay: true }), PUT);
       const put = putOf(`bench/${client}`, Buffer.from(VALUE));
-      return { write: () => caller.ask(put), close: () => caller.close() };
+      return { write: async () => ((await caller.ask(put)) ? undefined : "failed"), close: () => caller.close() };
     },
     switchover: () => etcdctl(leader, "move-leader", followerId),
   };

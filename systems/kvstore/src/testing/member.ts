@@ -80,7 +80,8 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
   if (id === undefined || leaseMs === undefined || process.send === undefined)
     throw new KvStoreError("bad-config", "This program is started by tests and benchmarks, not by hand.");
   const parent = new Parent();
-  const settings = loadConfig(SETTINGS, { argv: flags, env: {} });
+  // No Service leads here, so clients are relayed only if a flag asks for it.
+  const settings = loadConfig(SETTINGS, { argv: flags, env: { SWITCHOVER_DRAIN_SECONDS: "0" } });
   const logger = createLogger({ fields: { pod: id } });
   let replica: Replica | undefined;
   const election = createElection({
@@ -96,6 +97,7 @@ async function run([id, leaseMs, ...flags]: readonly string[]): Promise<void> {
     id,
     settings,
     host: HOST,
+    drainMs: 1000 * (settings.switchoverDrainSeconds ?? 0),
     arbiter: election,
     peers: parent.directory,
     // As in Kubernetes, so that measurements are realistic.
