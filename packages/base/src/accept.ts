@@ -14,7 +14,7 @@
  * one that has sent its writes and closed, and expects them to be executed in order.
  */
 import type { Server } from "node:net";
-import { holdBackCompiler } from "./compiler.ts";
+import { holdBackCompiler, pauseCompiler } from "./compiler.ts";
 import { cpuPressure } from "./cpu-pressure.ts";
 
 /** The default of Node.js and of Redis. */
@@ -30,6 +30,13 @@ const STANDING_CONNECTIONS = 16;
 const STARVED_GROWTH_MS = 3000;
 /** With a queue no longer than this, the compiler gives way. */
 const STORM_BACKLOG = 128;
+/** How long a queue stays shortest after `expectStorm`: until a Service has followed a switchover. */
+const EXPECTED_MS = 5000;
+/** After a storm, the queue stays this short while the process waits for a core for such a share of the time. */
+const CAPPED_BACKLOG = 32;
+const CAPPED_SHARE = 0.8;
+
+const acceptors = new Set<Acceptor>();
 
 /** The parts of Node's TCP handles that its types omit. */
 interface ClientHandle {
@@ -47,8 +54,20 @@ const handleOf = (server: Server) => (server as { _handle?: ListeningHandle | nu
 export function acceptInBatches(server: Server): void {
   server.on("listening", () => {
     const handle = handleOf(server);
-    if (typeof handle?.onconnection === "function") new Acceptor(handle, () => handleOf(server) === handle);
+    if (typeof handle?.onconnection !== "function") return;
+    const acceptor = new Acceptor(handle, () => handleOf(server) === handle);
+    acceptors.add(acceptor);
+    server.once("close", () => acceptors.delete(acceptor));
   });
+}
+
+/**
+ * Shortens the listen queues of this process before a storm comes. By the time that a starved server notices one,
+ * hundreds of connections are queued, and it needs ten seconds to get past them.
+ */
+export function expectStorm(): void {
+  pauseCompiler(EXPECTED_MS);
+  for (const acceptor of acceptors) acceptor.expectStorm();
 }
 
 class Acceptor {
@@ -60,6 +79,7 @@ class Acceptor {
   #hasAccepted = false;
   /** Set while each turn brings a connection, which means that the kernel's queue has not been empty. */
   #streak: { readonly since: number; count: number } | undefined;
+  #growsFrom = 0;
   #growth: NodeJS.Timeout | undefined;
 
   constructor(handle: ListeningHandle, isOpen: () => boolean) {
@@ -67,6 +87,11 @@ class Acceptor {
     this.#isOpen = isOpen;
     this.#setUp = handle.onconnection.bind(handle);
     handle.onconnection = this.#onConnection;
+  }
+
+  expectStorm(): void {
+    this.#growsFrom = performance.now() + EXPECTED_MS;
+    this.#setBacklog(MIN_BACKLOG);
   }
 
   readonly #onConnection = (status: number, client?: ClientHandle): void => {
@@ -105,13 +130,15 @@ class Acceptor {
 
   #setBacklog(wanted: number): void {
     const backlog = Math.max(MIN_BACKLOG, Math.min(wanted, MAX_BACKLOG));
+    const isCapped = cpuPressure.recent >= CAPPED_SHARE;
     // Listening again changes only the length. Connections that are in the queue stay there.
-    if (this.#isOpen()) this.#handle.listen(backlog);
+    if (this.#isOpen()) this.#handle.listen(isCapped ? Math.min(backlog, CAPPED_BACKLOG) : backlog);
     holdBackCompiler(this, backlog <= STORM_BACKLOG);
     clearInterval(this.#growth);
-    if (backlog === MAX_BACKLOG) return;
+    if (backlog === MAX_BACKLOG && !isCapped) return;
     const dueAt = performance.now() + STARVED_GROWTH_MS;
     this.#growth = setInterval(() => {
+      if (performance.now() < this.#growsFrom) return;
       if (performance.now() >= dueAt || !(cpuPressure.isStarved || this.#streak)) this.#setBacklog(2 * backlog);
     }, STANDING_MS).unref();
   }

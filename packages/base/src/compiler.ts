@@ -4,8 +4,9 @@
  */
 import { setFlagsFromString } from "node:v8";
 
+const IS_NODE_20 = process.versions.node.startsWith("20.");
 /** Node.js 20 counts the bytecode that a function has run. Later versions count calls, and have a cheaper tier before. */
-const THRESHOLD = process.versions.node.startsWith("20.")
+const THRESHOLD = IS_NODE_20
   ? { flag: "--interrupt-budget", soon: 16_000, usual: 67_584, late: 400_000 }
   : { flag: "--invocation-count-for-turbofan", soon: 3000, usual: 3000, late: 18_000 };
 
@@ -30,4 +31,17 @@ export function holdBackCompiler(holder: object, isHeld: boolean): void {
   if (isHeld) holders.add(holder);
   else holders.delete(holder);
   update();
+}
+
+let pause: NodeJS.Timeout | undefined;
+
+/**
+ * Begins no optimization for a few seconds. With a tenth of a core, one large function takes a whole second's share.
+ * Only on Node.js 20: on later versions, what the cheaper tier compiles meanwhile may never be optimized further.
+ */
+export function pauseCompiler(durationMs: number): void {
+  if (!IS_NODE_20 || process.execArgv.some((flag) => /^--(no-opt|no-turbofan|max-opt|jitless)\b/.test(flag))) return;
+  clearTimeout(pause);
+  setFlagsFromString("--no-turbofan");
+  pause = setTimeout(() => setFlagsFromString("--turbofan"), durationMs).unref();
 }

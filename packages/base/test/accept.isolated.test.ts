@@ -3,7 +3,8 @@ import { connect, createServer, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { acceptInBatches } from "../src/accept.ts";
+import { acceptInBatches, expectStorm } from "../src/accept.ts";
+import { cpuPressure } from "../src/cpu-pressure.ts";
 
 async function start(onSocket: (socket: Socket) => void) {
   const server = createServer((socket) => onSocket(socket.resume()));
@@ -24,7 +25,7 @@ async function start(onSocket: (socket: Socket) => void) {
 vi.mock("node:v8", async (original) => ({ ...(await original()), setFlagsFromString: vi.fn() }));
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
+  vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval", "setTimeout", "clearTimeout"] });
   return () => vi.useRealTimers();
 });
 
@@ -68,6 +69,31 @@ it("shortens the kernel's queue and holds back the compiler while connections wa
   const [held, restored] = setFlagsFromString.mock.calls.map(([flag]) => Number(flag.split("=")[1]));
   expect(held).toBeGreaterThan(restored);
   await storm(1);
+});
+
+it("keeps the queue short after a storm for as long as the process hardly gets a core", async () => {
+  const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
+  const { storm, listen } = await start(() => vi.advanceTimersByTime(20));
+  await storm(32);
+  vi.advanceTimersByTime(60_000);
+  expect(Math.max(...listen.mock.calls.flat())).toBe(32);
+  pressure.mockRestore();
+  vi.runAllTimers();
+  expect(listen).toHaveBeenLastCalledWith(511);
+});
+
+it("shortens the queue and pauses the compiler before an expected storm, and restores both if none comes", async () => {
+  vi.spyOn(process, "execArgv", "get").mockReturnValue([]);
+  const { listen } = await start(() => {});
+  const switches = () => setFlagsFromString.mock.calls.flat().filter((flag) => !flag.includes("="));
+  const expected = process.versions.node.startsWith("20.") ? ["--no-turbofan", "--turbofan"] : [];
+  expectStorm();
+  vi.advanceTimersByTime(4000);
+  expect(listen.mock.calls).toEqual([[8]]);
+  expect(switches()).toEqual(expected.slice(0, 1));
+  vi.runAllTimers();
+  expect(listen).toHaveBeenLastCalledWith(511);
+  expect(switches()).toEqual(expected);
 });
 
 it("leaves the queue alone after a pause in which only a few clients came", async () => {

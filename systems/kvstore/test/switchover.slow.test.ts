@@ -2,9 +2,10 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { until } from "@coracle/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
 import { shaOf } from "../src/server/scripts/script.ts";
+import { Tunnel } from "../src/server/switchover/tunnel.ts";
 import { Group, type Member } from "./support/group.ts";
 import { callOn } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
@@ -136,6 +137,27 @@ describe("while the former primary relays", () => {
       for (let turn = 0; turn < 5; turn++) await callOn(first, "PING");
     }, "nobody");
     expect(await callOn(first, "DEL", "abandoned")).toBe(0);
+  });
+
+  it("a slow successor gets a few clients at a time, and none that has given up meanwhile", async () => {
+    const first = await group.settled();
+    const sockets = Array.from({ length: 20 }, () => connect(first.replica.server.port, "127.0.0.1"));
+    const closed = sockets.map((socket) => once(socket.resume(), "close"));
+    await Promise.all(sockets.map((socket) => once(socket, "connect")));
+    onTestFinished(() => void vi.restoreAllMocks());
+    const second = await switchOver();
+    await callOnce(targetOf(first), "DEL", "paced");
+    let answer = () => {};
+    vi.spyOn(Tunnel.prototype, "roundTrip").mockReturnValueOnce(new Promise((resolve) => (answer = resolve)));
+    for (const socket of sockets) socket.write("INCR paced\r\n");
+    await Promise.race(sockets.map((socket) => once(socket, "data")));
+    await Promise.all(sockets.map((socket) => once(socket.end(), "finish")));
+    for (let turn = 0; turn < 5; turn++) await callOn(first, "PING");
+    const now = performance.now.bind(performance);
+    vi.spyOn(performance, "now").mockImplementationOnce(() => now() + 1000);
+    answer();
+    await Promise.all(closed);
+    expect(Number(await callOn(second, "GET", "paced"))).toBeLessThanOrEqual(8);
   });
 
   it("a refused switchover lets the writers go on", async () => {

@@ -33,6 +33,16 @@ it("a stream that is not read holds up only its own writer, and loses nothing", 
   expect(Buffer.concat(chunks).equals(await buffer(accepted[0]))).toBe(true);
 });
 
+it("a round trip ends when the other side has the frames, or when the tunnel breaks", async () => {
+  const { near, accepted } = connect();
+  near.open(EMPTY);
+  await near.roundTrip();
+  expect(accepted).toHaveLength(1);
+  const broken = new Tunnel({ deliver: () => Promise.reject(new RangeError("gone")), onClose() {} });
+  await broken.roundTrip();
+  expect(broken.isClosed).toBe(true);
+});
+
 it("a failed request closes all streams", async () => {
   const tunnel = new Tunnel({ deliver: () => Promise.reject(new RangeError("gone")), onClose() {} });
   await once(tunnel.open(EMPTY), "close");

@@ -5,6 +5,7 @@
 import type { Duplex } from "node:stream";
 import { setImmediate as afterInput } from "node:timers/promises";
 import { pause } from "@coracle/base/async";
+import { isSubscribed } from "../session/channels.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import { saveSession } from "./moved-session.ts";
 import { Relay } from "./relay.ts";
@@ -37,16 +38,27 @@ const LAST_REPLIES_MS = 2000;
  * Celery's does, and with them a job that is just being popped for it.
  */
 const SUBSCRIBER_DELAY_MS = 1000;
+/** So many connections move in one round trip. While round trips are quicker than `QUICK_MS`, that doubles. */
+const MIN_MOVES = 8;
+const QUICK_MS = 50;
 const MAX_SESSION_BYTES = 2 * 1024 * 1024;
+
+/** Destroys those whose clients gave up waiting, and so have probably sent their commands again. Returns the others. */
+export function dropAbandoned(connections: readonly MovableConnection[]): MovableConnection[] {
+  for (const connection of connections) if (connection.session.hasLeft) connection.destroy();
+  return connections.filter(({ session }) => !session.hasLeft);
+}
 
 export class Drain {
   readonly #tunnel: Tunnel;
   readonly #relays = new Set<Relay>();
+  #waiting: MovableConnection[] = [];
   readonly #closesFrom: number;
   #endsAt: number;
   /** When a relay was last open that is no subscriber's. */
   #othersSeenAt = 0;
   #endsWhenUnused = false;
+  #isMoving = false;
 
   constructor(tunnel: Tunnel, durationMs: number) {
     this.#tunnel = tunnel;
@@ -54,8 +66,36 @@ export class Drain {
     this.#endsAt = performance.now() + durationMs;
   }
 
-  /** Returns whether the connection is relayed from now on. */
-  add(connection: MovableConnection): boolean {
+  /** Relays the connection, or else destroys it. A subscriber moves at once, since it misses messages until then. */
+  add(connection: MovableConnection): void {
+    if (isSubscribed(connection.session)) this.#move(connection);
+    else this.#waiting.push(connection);
+    if (!this.#isMoving) void this.#moveWaiting();
+  }
+
+  /**
+   * Goes at the successor's pace. If a starved one got all clients at once, it would work for seconds on commands that
+   * have timed out meanwhile. Here, a client that gives up costs it nothing.
+   */
+  async #moveWaiting(): Promise<void> {
+    this.#isMoving = true;
+    for (let count = MIN_MOVES; this.#waiting.length > 0; ) {
+      const startedAt = performance.now();
+      for (const connection of this.#waiting.splice(0, count)) this.#move(connection);
+      await this.#tunnel.roundTrip();
+      const now = performance.now();
+      const isQuick = now - startedAt < QUICK_MS;
+      count = isQuick || now >= this.#closesFrom ? 2 * count : MIN_MOVES;
+      if (!isQuick) this.#waiting = dropAbandoned(this.#waiting);
+    }
+    this.#isMoving = false;
+  }
+
+  #move(connection: MovableConnection): void {
+    if (!this.#relay(connection)) connection.destroy();
+  }
+
+  #relay(connection: MovableConnection): boolean {
     const { session } = connection;
     if (this.#tunnel.isClosed || session.transaction.sizeBytes > MAX_SESSION_BYTES) return false;
     const saved = Buffer.from(JSON.stringify(saveSession(session)));
@@ -81,13 +121,14 @@ export class Drain {
       const now = await this.#check();
       if (now < this.#closesFrom) continue;
       if (usedAt === undefined) onHalfTime();
-      if (usedAt === undefined || this.#relays.size > 0) usedAt = now;
+      if (usedAt === undefined || this.#relays.size > 0 || this.#isMoving) usedAt = now;
       if (this.#endsWhenUnused && now - usedAt >= RECONNECT_MS) return;
     }
   }
 
   /** Ends the connections that never came to rest. */
   async close(): Promise<void> {
+    for (const connection of this.#waiting.splice(0)) this.#move(connection);
     const deadline = performance.now() + LAST_REPLIES_MS;
     while (this.#relays.size > 0 && performance.now() < deadline) {
       // Again and again, since a command may have been about to block.

@@ -12,6 +12,7 @@
  * failover: refusals and closed connections (session/redirects.ts).
  */
 import { pause } from "@coracle/base/async";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import type { HandoverHooks, MemberLog } from "@coracle/lease-log";
 import type { Reply } from "../../reply.ts";
 import type { Request } from "../../resp/parser.ts";
@@ -22,7 +23,7 @@ import { isSubscribed } from "../session/channels.ts";
 import type { ServerContext } from "../session/context.ts";
 import { disconnectIfRevoked } from "../session/revoked.ts";
 import type { Session } from "../session/session.ts";
-import { Drain, type MovableConnection } from "./drain.ts";
+import { Drain, dropAbandoned, type MovableConnection } from "./drain.ts";
 import { canMove, needsPrimary, restoreSession, type SavedSession, wereInterrupted } from "./moved-session.ts";
 import type { Tunnel, TunnelStream } from "./tunnel.ts";
 import { type Readiness, Tunnels } from "./tunnels.ts";
@@ -94,8 +95,8 @@ export class Switchover implements HandoverHooks {
   }
 
   park(connection: MovableConnection): void {
-    if (!(this.#phase instanceof Drain)) this.#parked.add(connection);
-    else if (!this.#phase.add(connection)) connection.destroy();
+    if (this.#phase instanceof Drain) this.#phase.add(connection);
+    else this.#parked.add(connection);
   }
 
   async around<T>(handOver: () => Promise<T>, to: string): Promise<T> {
@@ -105,6 +106,7 @@ export class Switchover implements HandoverHooks {
     this.#handovers++;
     try {
       if (drainMs > 0 && !activeShards(backend) && isPrimary(backend.log.status())) await this.#quiesce();
+      if (cpuPressure.isStarved) this.tunnels.announceStorm(to);
       return await handOver();
     } finally {
       if (--this.#handovers === 0 && this.#phase === "holding") this.#turnOff();
@@ -216,10 +218,8 @@ export class Switchover implements HandoverHooks {
   }
 
   #takeParked(): readonly MovableConnection[] {
-    const parked = [...this.#parked];
+    const parked = dropAbandoned([...this.#parked]);
     this.#parked.clear();
-    // A client that gave up waiting has probably sent its command again.
-    for (const connection of parked) if (connection.session.hasLeft) connection.destroy();
     return parked;
   }
 

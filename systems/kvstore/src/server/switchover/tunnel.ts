@@ -121,6 +121,7 @@ export class Tunnel {
   readonly #active = new Set<number>();
   readonly #outbox: Buffer[] = [];
   readonly #pings = setInterval(() => this.#sendSoon(), PING_MS).unref();
+  readonly #onDelivery: (() => void)[] = [];
   #lastId = 0;
   #isSending = false;
 
@@ -131,6 +132,12 @@ export class Tunnel {
   open(header: Buffer): TunnelStream {
     this.#enqueue("open", ++this.#lastId, header);
     return this.#add(this.#lastId);
+  }
+
+  /** Resolves once the other side has taken the next request, or the tunnel has closed. */
+  async roundTrip(): Promise<void> {
+    this.#sendSoon();
+    if (!this.isClosed) await new Promise<void>((resolve) => this.#onDelivery.push(resolve));
   }
 
   /** Throws `protocol` for malformed frames. */
@@ -153,6 +160,7 @@ export class Tunnel {
     this.isClosed = true;
     clearInterval(this.#pings);
     for (const stream of this.#streams.values()) stream.destroy();
+    for (const resolve of this.#onDelivery.splice(0)) resolve();
     this.#ends.onClose();
   }
 
@@ -186,8 +194,10 @@ export class Tunnel {
     let count = 0;
     for (let bytes = 0; count < this.#outbox.length && bytes < BATCH_BYTES; count++)
       bytes += (this.#outbox[count] as Buffer).length;
+    const waitingCount = this.#onDelivery.length;
     await this.#ends.deliver(this.#outbox.splice(0, count));
+    for (const resolve of this.#onDelivery.splice(0, waitingCount)) resolve();
     this.#isSending = false;
-    if (this.#outbox.length > 0) this.#sendSoon();
+    if (this.#outbox.length + this.#onDelivery.length > 0) this.#sendSoon();
   }
 }

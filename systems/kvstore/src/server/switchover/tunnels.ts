@@ -6,6 +6,7 @@
  * Other forwarded requests are JSON, so the first byte tells them apart. Releases before 0.4.0 reject these.
  */
 import { randomBytes } from "node:crypto";
+import { expectStorm } from "@coracle/base/accept";
 import type { MemberLog } from "@coracle/lease-log";
 import { WireError } from "@coracle/wire";
 import { EMPTY, fromLatin1, latin1 } from "../../buffers.ts";
@@ -13,7 +14,7 @@ import { KvStoreError } from "../../errors.ts";
 import type { ScriptCache } from "../scripts/cache.ts";
 import { Tunnel, type TunnelEnds } from "./tunnel.ts";
 
-const [ASK, OPEN, FRAMES, COMPILE] = [1, 2, 3, 4];
+const [ASK, OPEN, FRAMES, COMPILE, STORM] = [1, 2, 3, 4, 5];
 const ID_BYTES = 8;
 const PAYLOAD_AT = 1 + ID_BYTES;
 const TIMEOUT_MS = 10_000;
@@ -60,6 +61,12 @@ export class Tunnels {
     }
   }
 
+  /** Has this member and its successor admit few new clients for a while, and spend their CPU time on the handover. */
+  announceStorm(member: string): void {
+    expectStorm();
+    this.#request(member, [Buffer.of(STORM)]).catch(() => undefined);
+  }
+
   /** Also passes on the scripts that ran last: a library takes them for known as long as its connection lasts. */
   async open(member: string): Promise<Tunnel> {
     const id = randomBytes(ID_BYTES);
@@ -79,6 +86,10 @@ export class Tunnels {
     if (kind === ASK) return Buffer.from(this.#isClosed ? "unavailable" : this.#options.readiness());
     if (kind === COMPILE) {
       this.#options.scripts.add(request.subarray(1));
+      return EMPTY;
+    }
+    if (kind === STORM) {
+      expectStorm();
       return EMPTY;
     }
     if (kind === OPEN) {
