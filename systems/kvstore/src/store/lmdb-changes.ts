@@ -27,11 +27,15 @@ const REMOVAL_LEAVES = 2;
 
 type File = Pick<LmdbFile, "nest" | "tables">;
 
+/** Sees each change, and says whether its entry in the expiry index is left for later. */
+export type DefersIndex = (table: number, row: ChangedRow) => boolean;
+
 export function applyChanges(
   lmdb: File,
   tables: LmdbTables,
   changes: readonly TableChanges[],
   maxNestedPages = MAX_NESTED_PAGES,
+  defersIndex?: DefersIndex,
 ): void {
   // No nested step may follow a plain one: lmdb-js would not notice if that had spoilt the outer transaction.
   const areMany = changes.some(({ rows }) => rows.positions.length > STEP_ROWS);
@@ -45,12 +49,15 @@ export function applyChanges(
     const dirty = new DirtyPages(treePagesOf([data, expiries]));
     const sorted = newestRows(rows);
     const expiring: ExpiringKey[] = [];
+    const onApplied: OnApplied = (row, expiresAt) => {
+      if (!defersIndex?.(index, row) && expiresAt !== undefined) expiring.push({ key: row.key, expiresAt });
+    };
     const run = (step: () => void): void => {
       if (areMany && earlierPages + dirty.estimate < maxNestedPages) lmdb.nest(step);
       else step();
       dirty.addGrowth(treePagesOf([data, expiries]));
     };
-    for (let done = 0; done < count; done += STEP_ROWS) run(() => applyStep(table, sorted, dirty, expiring));
+    for (let done = 0; done < count; done += STEP_ROWS) run(() => applyStep(table, sorted, dirty, onApplied));
     expiring.sort((a, b) => a.expiresAt - b.expiresAt);
     for (let done = 0; done < expiring.length; done += STEP_ROWS)
       run(() => indexStep(table, expiring.slice(done, done + STEP_ROWS), dirty));
@@ -58,14 +65,15 @@ export function applyChanges(
   }
 }
 
-function applyStep(table: LmdbTable, sorted: Iterator<ChangedRow>, dirty: DirtyPages, expiring: ExpiringKey[]): void {
+type OnApplied = (row: ChangedRow, expiresAt: number | undefined) => void;
+
+function applyStep(table: LmdbTable, sorted: Iterator<ChangedRow>, dirty: DirtyPages, onApplied: OnApplied): void {
   for (let left = STEP_ROWS; left > 0; left--) {
     const row: ChangedRow | undefined = sorted.next().value;
     if (!row) return;
     const indexedBefore = table.expiring;
     if (!row.stored) table.remove(row.key);
-    const expiresAt = row.stored && table.putUnindexed(row.key, row.stored);
-    if (expiresAt !== undefined) expiring.push({ key: row.key, expiresAt });
+    onApplied(row, row.stored && table.putUnindexed(row.key, row.stored));
     dirty.addChange(row, table.expiring < indexedBefore);
   }
 }

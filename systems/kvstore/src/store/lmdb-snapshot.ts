@@ -21,7 +21,7 @@ import { usedBytesOf } from "./pages.ts";
 import { RECORD_KEY, recordIn } from "./slot-ownership.ts";
 import { ownContent, slotsIn, unswapped } from "./slots/backup.ts";
 import { encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
-import { otherTableSet } from "./staged-restore.ts";
+import { otherTableSet } from "./table-names.ts";
 import { valueIn } from "./value.ts";
 
 /** Half of LMDB's slots for readers. If they ran out, the store's own reads would fail. */

@@ -12,6 +12,7 @@ import { type Reply, ReplyError } from "../reply.ts";
 import { decodedOrError, EntryApplier, type EntryProgress } from "./applier.ts";
 import { rewoundTo } from "./clock.ts";
 import { type CompactedSizes, type CompactOptions, Compactor, NOT_NOW, type StoreParts } from "./compaction.ts";
+import { IndexCatchUp } from "./deferred-index/catch-up.ts";
 import { isNearlyFull } from "./disk-errors.ts";
 import { type DiskGuard, type DiskUse, UNLIMITED_DISK } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
@@ -37,8 +38,9 @@ import { dropEarlierReplies } from "./reply-limit.ts";
 import { checkResumable, clearInterruptedRestore, installSnapshot } from "./restore.ts";
 import type { PendingRestore } from "./restore-state.ts";
 import type { SlotOwnership } from "./slot-ownership.ts";
-import { otherTableSet, StagedRestore } from "./staged-restore.ts";
+import { finishesRestore, StagedRestore } from "./staged-restore.ts";
 import type { ScratchKeyspace, Store, StoreOptions } from "./store.ts";
+import { otherTableSet } from "./table-names.ts";
 import { type AppliedState, WriteBehind } from "./write-behind.ts";
 
 const ORIGIN: Position = { epoch: 0, index: 0 };
@@ -78,6 +80,7 @@ export class LmdbStore implements Store {
   readonly #writeBehind: WriteBehind;
   readonly #parts: StoreParts;
   readonly #compactor: Compactor;
+  readonly #stagedIndex: IndexCatchUp;
   readonly #fileListeners: (() => void)[] = [];
   readonly #unlock: () => Promise<void>;
   readonly #now: () => number;
@@ -125,8 +128,10 @@ export class LmdbStore implements Store {
       delayMs: writeDelayMs,
       disk,
       transactionChanges,
+      defersIndex: (written) => this.#stagedIndex.beforeWrite(written),
       onWritten: (outcome) => {
         checkWrite(lmdb, dir, outcome);
+        this.#stagedIndex.afterWrite();
         if (this.problem?.code === "failed") options.onWriteFailure?.();
       },
     });
@@ -141,6 +146,13 @@ export class LmdbStore implements Store {
       },
     };
     this.#compactor = new Compactor(this.#parts);
+    const indexOwner = {
+      state: () => this.#stagedRestore.state,
+      mayWrite: () => !this.#isClosed && !this.#isRestoring && !this.#writeBehind.isAbandoned,
+      maxChanges: () => disk.maxChanges,
+      onFailure: (failure: KvStoreError) => lmdb.reported(failure),
+    };
+    this.#stagedIndex = new IndexCatchUp(this.#parts, indexOwner, options.indexLimits);
     // A write copies damaged pages into new ones, which then look sound.
     if (!options.ignoreDamage) lmdb.onDamage(() => this.#writeBehind.abandon());
     if (options.onDamage) lmdb.onDamage(options.onDamage);
@@ -331,7 +343,10 @@ export class LmdbStore implements Store {
     if (!this.#resumed) this.#timeMs = Math.max(this.#timeMs, decoded.timeMs);
     this.#space.setTime(this.#timeMs);
     this.#space.savepoint.reportsWrites = this.isListening();
-    return this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+    const wholeIndex = this.staged && decoded.operations.some(finishesRestore) && this.#stagedIndex.completeNow();
+    const replies = this.#applier.apply(entry, decoded.operations, this.#resumed, this.#runOperation);
+    if (wholeIndex) wholeIndex[Symbol.dispose]();
+    return replies;
   }
 
   #absorb({ timeMs, changes, notifications, replies }: PreparedEntry): readonly Reply[] {
@@ -416,6 +431,9 @@ export class LmdbStore implements Store {
   async #takeSnapshot(kind: SnapshotKind, owner: string): ReturnType<StateMachine["snapshot"]> {
     if (this.#resumed)
       throw new KvStoreError("failed", "The data is not complete until the log is replayed; try again.");
+    // A page copy has the staged tables too, and its scrub knows of no backlog.
+    using _wholeIndex =
+      kind === "backup" || !this.staged ? this.#stagedIndex.hold() : await this.#stagedIndex.complete();
     // Flush again while LMDB holds a partial entry: a large one may have been spilled during the wait.
     do await this.#writeBehind.drain();
     while (!this.#isRestoring && readProgress(this.#lmdb.meta));
@@ -452,6 +470,11 @@ export class LmdbStore implements Store {
   async flush(): Promise<void> {
     await this.#writeBehind.drain();
     await this.#lmdb.flush();
+  }
+
+  async flushStaged(): Promise<void> {
+    await this.flush();
+    using _ = await this.#stagedIndex.complete();
   }
 
   async close(): Promise<void> {

@@ -173,13 +173,14 @@ export class LmdbTable implements LowerLayer {
     const old = this.#content.getHeader(key);
     const expiresAt = old && firstExpiryIn(old);
     if (expiresAt === undefined) return;
-    this.#removeFrom(this.#content.expiries, indexKey(expiresAt, key));
-    this.#expiring--;
+    // A restore may not have added the entry yet.
+    if (this.#removeFrom(this.#content.expiries, indexKey(expiresAt, key))) this.#expiring--;
   };
 
-  #removeFrom(table: Table, key: Uint8Array): void {
-    table.removeSync(key as Buffer);
+  #removeFrom(table: Table, key: Uint8Array): boolean {
+    const wasThere = table.removeSync(key as Buffer);
     this.onChange?.(table, key);
+    return wasThere;
   }
 }
 

@@ -7,8 +7,8 @@ import { workerData } from "node:worker_threads";
 import { damageIn } from "@coracle/base/integrity";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { lowerThreadPriority } from "../thread-priority.ts";
+import { IndexBacklog } from "./deferred-index/backlog.ts";
 import { reportGarbage } from "./garbage.ts";
-import { applyChanges } from "./lmdb-changes.ts";
 import { type CopyCursor, LmdbCopy, type RowChange, rowChange } from "./lmdb-copy.ts";
 import { openLmdb, partsOf } from "./lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
@@ -16,13 +16,13 @@ import type {
   CommitTask,
   CopyTask,
   Failure,
+  IndexTask,
   SweepTask,
   Task,
   ThreadData,
   WriterAnswer,
   WriteTask,
 } from "./lmdb-writer.ts";
-import { writeMetadata } from "./meta-table.ts";
 
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;
@@ -30,6 +30,7 @@ const { dir, port, answered, isUrgent } = workerData as ThreadData;
 if (!isUrgent) lowerThreadPriority();
 const lmdb = openLmdb(dir);
 const tables = tablesOf(lmdb);
+let backlog = new IndexBacklog(lmdb, tables, dir);
 let copy: LmdbCopy | undefined;
 
 port.on("message", (task: Task) => {
@@ -54,6 +55,7 @@ function perform(task: WriteTask): WriterAnswer {
   if ("copies" in task) return performCopy(task, cursor as CopyCursor);
   const changes: RowChange[] = [];
   const failure = attempt(() => write(task, cursor && ((table, key) => void changes.push(rowChange(table, key)))));
+  if (failure) backlog = new IndexBacklog(lmdb, tables, dir);
   return failure || !cursor ? { failure } : { copyFailure: attempt(() => openCopy().mirror(changes, cursor)) };
 }
 
@@ -81,7 +83,7 @@ function attempt(action: () => void): Failure | undefined {
   }
 }
 
-function write(task: CommitTask | SweepTask, onChange: LmdbTable["onChange"]): void {
+function write(task: CommitTask | IndexTask | SweepTask, onChange: LmdbTable["onChange"]): void {
   lmdb.unloadFreeList();
   lmdb.transact(() => {
     for (const table of tables) {
@@ -90,16 +92,12 @@ function write(task: CommitTask | SweepTask, onChange: LmdbTable["onChange"]): v
       table.onChange = onChange;
     }
     if ("sweeps" in task) sweep(task);
-    else commit(task);
+    else if ("indexes" in task) backlog.step(task);
+    else backlog.commit(task);
   });
 }
 
 function sweep({ sweeps }: SweepTask): void {
   tables[sweeps].sweep(SWEEP_ROWS);
   tables[partsOf(sweeps)].sweep(SWEEP_ROWS);
-}
-
-function commit({ changes, ...metadata }: CommitTask): void {
-  applyChanges(lmdb, tables, changes);
-  writeMetadata(lmdb.meta, metadata);
 }

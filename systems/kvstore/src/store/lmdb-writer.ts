@@ -35,6 +35,13 @@ export interface TableChanges {
 
 export interface CommitTask extends StoreMetadata {
   readonly changes: readonly TableChanges[];
+  /** Whether the expiries of a restore's new rows may be left to an `IndexTask`. */
+  readonly defersIndex?: boolean;
+}
+
+/** Adds some of the entries that a restore's expiry index lacks. */
+export interface IndexTask {
+  readonly indexes: { readonly windowWeight: number; readonly stepEntries: number };
 }
 
 /** Removes some rows of the set of tables that is not live. */
@@ -48,7 +55,7 @@ export interface CopyTask {
 }
 
 /** `cursor` is set during a compaction. */
-export type WriteTask = (CommitTask | SweepTask | CopyTask) & { readonly cursor?: CopyCursor | undefined };
+export type WriteTask = (CommitTask | IndexTask | SweepTask | CopyTask) & { readonly cursor?: CopyCursor | undefined };
 
 export type Task = WriteTask | "close";
 
@@ -128,7 +135,7 @@ export class LmdbWriter {
    * Writes the whole task in one transaction, then calls `done` once. Only one task may be under way. The thread gets
    * a copy of the changes.
    */
-  write(task: CommitTask | SweepTask | CopyTask, done: WriteCallback): void {
+  write(task: CommitTask | IndexTask | SweepTask | CopyTask, done: WriteCallback): void {
     this.#writeStartedAt = performance.now();
     const isUrgent = this.#writeStartedAt < this.#urgentUntil;
     if (this.#thread?.isUrgent !== isUrgent) this.#retire();

@@ -89,8 +89,18 @@ export interface StoreMetadata {
 export function writeMetadata(meta: MetaTable, metadata: StoreMetadata): void {
   writePosition(meta, metadata);
   writeRestoreState(meta, metadata.restoreState);
+  writeCheckedTime(meta, metadata.timeMs);
+}
+
+/** Keeps the rest of the metadata, and with it the live table set. */
+export function replaceRestoreState(meta: MetaTable, state: StagedRestoreState): void {
+  writeRestoreState(meta, state);
+  writeCheckedTime(meta, readTime(meta));
+}
+
+function writeCheckedTime(meta: MetaTable, timeMs: number): void {
   const time = Buffer.alloc(CHECKED_TIME_BYTES);
-  time.writeUIntBE(metadata.timeMs, 0, TIME_BYTES);
+  time.writeUIntBE(timeMs, 0, TIME_BYTES);
   time.writeUInt32BE(checksumOf(meta, time), TIME_BYTES);
   meta.putSync(TIME, time);
 }

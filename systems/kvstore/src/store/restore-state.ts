@@ -14,7 +14,20 @@ export interface PendingRestore {
   readonly isSuspended?: true | undefined;
   /** The text that came with the last batch, by which a client recognises its own upload (backup/upload.ts). */
   readonly mark?: string | undefined;
+  /** Not replicated: only the value in this member's file counts (deferred-index/backlog.ts). */
+  readonly unindexed?: UnindexedRange | undefined;
 }
+
+/** The staged keys that the expiry index may lack: those after `after`, up to `last`. Both are in Latin-1. */
+export interface UnindexedRange {
+  readonly after: string;
+  readonly last: string;
+  /** The work to index them. */
+  readonly weight: number;
+}
+
+export const withUnindexed = (state: StagedRestoreState, unindexed: UnindexedRange | undefined): StagedRestoreState =>
+  state.staged ? { ...state, staged: { ...state.staged, unindexed } } : state;
 
 /** A finished staged restore. A client that did not receive the answer can ask again. */
 export interface FinishedRestore {

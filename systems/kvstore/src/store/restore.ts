@@ -14,9 +14,9 @@ import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-f
 import { type LmdbTables, renew } from "./lmdb-table.ts";
 import { type FormatFeatures, isRestoring, markRestoring, unmarkRestoring, writeMetadata } from "./meta-table.ts";
 import { isPageCopy } from "./page-copy/pieces.ts";
-import type { StagedRestoreState } from "./restore-state.ts";
+import { type StagedRestoreState, withUnindexed } from "./restore-state.ts";
 import { decodeSnapshot, type SnapshotPart } from "./snapshot.ts";
-import { otherTableSet } from "./staged-restore.ts";
+import { otherTableSet } from "./table-names.ts";
 
 /**
  * Takes pages or rows. Rejects with `bad-snapshot` or `disk-full`, and then leaves the store empty. The store's metadata
@@ -71,7 +71,7 @@ async function installRows(
     }
   }
   lmdb.transact(() => {
-    writeMetadata(lmdb.meta, { position: at, timeMs, restoreState, features });
+    writeMetadata(lmdb.meta, { position: at, timeMs, restoreState: withUnindexed(restoreState, undefined), features });
     unmarkRestoring(lmdb.meta);
   });
   await lmdb.flush();

@@ -18,16 +18,14 @@ import { type DecodedOperation, decodeOperation, type Operation } from "./entry.
 import { isImportRow } from "./import-record.ts";
 import { IMPORTING } from "./import-steps.ts";
 import type { LayeredKeyspace } from "./layered-keyspace.ts";
-import type { TableSet } from "./lmdb-file.ts";
 import { atomically, MAX_VALUE_BYTES, orReplyError, type Query, runOperation } from "./operations.ts";
 import type { PendingRestore, StagedRestoreState } from "./restore-state.ts";
 import { HANDING_OVER, isSlotsRow, multiDatabaseProblem } from "./slot-ownership.ts";
+import { otherTableSet } from "./table-names.ts";
 import { valueIn } from "./value.ts";
 
 /** How many finished restores are remembered, so that a client that missed the reply can repeat `finish`. */
 const MAX_FINISHED_RESTORES = 4;
-
-export const otherTableSet = (tableSet: TableSet): TableSet => (tableSet === 0 ? 1 : 0);
 
 const GONE = new ReplyError(
   "GONE this restore was given up, since its client went away, another one began or the primary changed; begin anew",
@@ -85,6 +83,8 @@ const ROW_CODES = new Set<number>(
 );
 
 export const isRestoreOperation = ({ code }: Operation): boolean => BY_CODE.has(code);
+
+export const finishesRestore = ({ code }: Operation): boolean => code === RESTORE_OPERATIONS.finish.code;
 
 export const restoreOperation = (
   name: keyof typeof RESTORE_OPERATIONS,

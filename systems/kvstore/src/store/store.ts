@@ -7,6 +7,7 @@ import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
 import { type CompactedSizes, type CompactOptions, removeCopy } from "./compaction.ts";
 import { asDamage } from "./damage.ts";
+import type { IndexLimits } from "./deferred-index/catch-up.ts";
 import type { DiskGuard, DiskUse } from "./disk-guard.ts";
 import type { RecordedEntry } from "./dry-run-record.ts";
 import { type DamageOptions, openChecked } from "./integrity/open-checked.ts";
@@ -44,6 +45,8 @@ export interface Store extends StateMachine {
   scratch(now: number): ScratchKeyspace;
   /** Like `scratch`, over the content that a restore is uploading (staged-restore.ts). */
   stagedScratch(): ScratchKeyspace;
+  /** Like `flush`, and completes that content's expiry index, for which the restore's last step would block. */
+  flushStaged(): Promise<void>;
   /** Grows whenever the data may have changed. */
   readonly version: number;
   /** The present data, for precomputing a slow entry on a worker thread (prepared.ts). */
@@ -131,6 +134,8 @@ export interface StoreOptions extends DamageOptions {
   readonly spillBytes?: number;
   /** A transaction of the data file takes no further entry once it has this many changes. Default: by the file's size. */
   readonly transactionChanges?: number;
+  /** How far a restore's expiry index may lag behind its rows. Default: `INDEX_LIMITS`. */
+  readonly indexLimits?: IndexLimits;
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
   readonly warn?: Warn;

@@ -11,3 +11,5 @@ export const ALL_TABLES: readonly string[] = Object.values(TABLE_NAMES).flat();
 export type TableSet = 0 | 1;
 export type TableIndex = 0 | 1 | 2 | 3;
 export const partsOf = (tableSet: TableSet): TableIndex => (tableSet === 0 ? 2 : 3);
+
+export const otherTableSet = (tableSet: TableSet): TableSet => (tableSet === 0 ? 1 : 0);

@@ -36,7 +36,7 @@ import type { LmdbWriter } from "./lmdb-writer.ts";
 import type { StoreMetadata } from "./meta-table.ts";
 import { Overlay } from "./overlay.ts";
 import type { StagedRestoreState } from "./restore-state.ts";
-import { otherTableSet } from "./staged-restore.ts";
+import { otherTableSet } from "./table-names.ts";
 import { maxTransactionChanges } from "./transaction-size.ts";
 
 const FLUSH_COUNT = 65_536;
@@ -74,6 +74,7 @@ interface WriteBehindOptions {
   readonly disk: GenerationLimits;
   /** Default: by the size of the file (transaction-size.ts). */
   readonly transactionChanges?: number | undefined;
+  readonly defersIndex: (state: StagedRestoreState) => boolean;
   /** Called after each write, with the position that LMDB must show now, or with the failure. */
   readonly onWritten: (outcome: Position | KvStoreError) => void;
 }
@@ -85,6 +86,7 @@ export class WriteBehind {
   readonly #limits: GenerationLimits;
   readonly #transactionChanges: number | undefined;
   readonly #onWritten: WriteBehindOptions["onWritten"];
+  readonly #defersIndex: WriteBehindOptions["defersIndex"];
   #flushTimer: NodeJS.Timeout | undefined;
   #sweepTimer: NodeJS.Timeout | undefined;
   #isFlushOverdue = false;
@@ -100,13 +102,13 @@ export class WriteBehind {
   #isAbandoned = false;
   #isDiscarding = false;
   #writeWaiters: (() => void)[] = [];
-  #interposed: (() => void) | undefined;
+  readonly #interposed: (() => void)[] = [];
 
   constructor(
     layers: PerTable<Memtables>,
     writer: LmdbWriter,
     restoreState: StagedRestoreState,
-    { delayMs, disk, transactionChanges, onWritten }: WriteBehindOptions,
+    { delayMs, disk, transactionChanges, defersIndex, onWritten }: WriteBehindOptions,
   ) {
     this.#layers = layers;
     this.#writer = writer;
@@ -114,6 +116,7 @@ export class WriteBehind {
     this.#delayMs = delayMs;
     this.#limits = disk;
     this.#onWritten = onWritten;
+    this.#defersIndex = defersIndex;
     this.#transactionChanges = transactionChanges;
     this.#scheduleSweep();
   }
@@ -209,8 +212,12 @@ export class WriteBehind {
 
   /** Calls `start` as soon as the writer is idle. If that begins a write, it must call `afterWrite` at its end. */
   interpose(start: (afterWrite: () => void) => void): void {
-    if (this.#writer.isBusy) this.#interposed = () => this.interpose(start);
+    if (this.#writer.isBusy) this.#interposed.push(() => this.interpose(start));
     else start(() => this.#afterWrite());
+  }
+
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
   }
 
   get isSweeping(): boolean {
@@ -241,7 +248,8 @@ export class WriteBehind {
       rows: oldest.rows.compacted().list(),
       clears: oldest.hidesLower,
     }));
-    this.#writer.write({ changes, position, timeMs, restoreState, features, progress }, (failure) =>
+    const defersIndex = this.#defersIndex(restoreState);
+    this.#writer.write({ changes, defersIndex, position, timeMs, restoreState, features, progress }, (failure) =>
       this.#onFlushed(failure),
     );
   }
@@ -284,9 +292,7 @@ export class WriteBehind {
 
   #afterWrite(): void {
     for (const resolve of this.#writeWaiters.splice(0)) resolve();
-    const interposed = this.#interposed;
-    this.#interposed = undefined;
-    interposed?.();
+    for (const interposed of this.#interposed.splice(0)) interposed();
     if (this.#isFlushDue || this.#isFlushOverdue) this.#flushIfIdle();
     this.#scheduleFlush();
     this.#scheduleSweep();

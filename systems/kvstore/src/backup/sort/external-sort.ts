@@ -2,11 +2,10 @@
  * Sorts more rows than fit in memory: sorted runs go to a temporary file, and are merged as they are read. The merge
  * holds one block of each run. So long rows can't take part; they follow at the end, in the order in which they came.
  */
-import { allocate, compareBytes, copyInto } from "../../buffers.ts";
-import { ByteReader, sizedLength, writeSized, writeVarint } from "../../store/bytes.ts";
+import { allocate, compareBytes } from "../../buffers.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
 import type { Row } from "../../store/keyspace.ts";
-import { CHUNK_BYTES } from "../../store/row-format.ts";
-import { newestRows } from "../../store/row-sort.ts";
+import { SortedRun } from "../../store/sorted-run.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
 export const MAX_SORTED_BYTES = 16 * 1024;
@@ -62,7 +61,7 @@ export class ExternalSort implements Disposable {
       }
       return into;
     };
-    this.#runs.push(storeAll(blocksOf(this.#run.sorted()), []));
+    this.#runs.push(storeAll(blocksOf(this.#run.rows.sorted()), []));
     storeAll(this.#run.unsortedBlocks, this.#unsortedBlocks);
     this.#run = new OpenRun();
   }
@@ -73,36 +72,15 @@ export class ExternalSort implements Disposable {
   }
 }
 
-/** Holds rows in the format of a memtable (store/row-format.ts), to use its radix sort. */
 class OpenRun {
   sizeBytes = 0;
+  readonly rows = new SortedRun();
   readonly unsortedBlocks: Buffer[] = [];
-  readonly #chunks: Buffer[] = [];
-  readonly #positions: number[] = [];
-  #usedBytes = CHUNK_BYTES;
 
   add(row: Row, isSorted: boolean): void {
-    const { key, stored } = row;
-    const sizeBytes = ROW_OVERHEAD_BYTES + key.length + stored.length;
-    this.sizeBytes += sizeBytes;
-    if (!isSorted) {
-      this.unsortedBlocks.push(...blocksOf([row]));
-      return;
-    }
-    if (this.#usedBytes + sizeBytes > CHUNK_BYTES) {
-      this.#chunks.push(allocate(CHUNK_BYTES));
-      this.#usedBytes = 0;
-    }
-    const chunk = this.#chunks.at(-1) as Buffer;
-    this.#positions.push((this.#chunks.length - 1) * CHUNK_BYTES + this.#usedBytes);
-    const at = writeVarint(chunk, stored.length + 1, writeVarint(chunk, key.length, this.#usedBytes));
-    copyInto(chunk, key, at);
-    copyInto(chunk, stored, at + key.length);
-    this.#usedBytes = at + key.length + stored.length;
-  }
-
-  sorted(): Iterable<Row> {
-    return newestRows({ parts: this.#chunks, positions: Int32Array.from(this.#positions) }) as Iterable<Row>;
+    this.sizeBytes += ROW_OVERHEAD_BYTES + row.key.length + row.stored.length;
+    if (isSorted) this.rows.add(row);
+    else this.unsortedBlocks.push(...blocksOf([row]));
   }
 }
 

@@ -100,7 +100,7 @@ async function flush({ server }: Session, [, id]: Args): Promise<Reply> {
   if (staged instanceof ReplyError) return staged;
   const last = lastRestores.get(server);
   if (last?.id !== staged.id) return NO_SUCH_RESTORE;
-  last.flushed ??= store.flush().then(
+  last.flushed ??= store.flushStaged().then(
     () => OK,
     (error: unknown) => new ReplyError(`MISCONF ${messageOf(error)}`),
   );

@@ -19,8 +19,7 @@ import {
   WRONG_INDEX,
 } from "../integrity/row-checks.ts";
 import { checkMetadata, isRestoring, readPosition, readProgress, readRestoreState, readTime } from "../meta-table.ts";
-import { otherTableSet } from "../staged-restore.ts";
-import { ALL_TABLES, partsOf, TABLE_NAMES, type TableSet } from "../table-names.ts";
+import { ALL_TABLES, otherTableSet, partsOf, TABLE_NAMES, type TableSet } from "../table-names.ts";
 import { valueIn } from "../value.ts";
 import { DeletedRows } from "./deleted-rows.ts";
 import { MetaRows } from "./meta-rows.ts";
