@@ -1,10 +1,9 @@
 /** How fast the log replays, and the time and memory of a large restore. */
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
 import { Client } from "../../systems/kvstore/dist/client/client.js";
-import { defer, tempDir, withCleanup } from "../harness/cleanup.ts";
+import { tempDir, withCleanup } from "../harness/cleanup.ts";
 import { alternate, pluck, ratios } from "../harness/measure.ts";
-import { memoryBytes } from "../harness/processes.ts";
+import { memoryBytes, trackMemory } from "../harness/processes.ts";
 import { fixed, mib, spread, table, times } from "../harness/report.ts";
 import { HOST, startKvstore } from "../kvstore/systems.ts";
 import { callRedis, redisBenchmark } from "../parts/redis.ts";
@@ -22,21 +21,10 @@ const PHASES = [
   ["send it to the members, and read it back", /Sending /],
 ] as const;
 
-/** Without mapped files, whose pages the kernel takes back at a memory limit. */
-function trackMemory(pids: readonly number[]): () => number {
-  let peak = 0;
-  const sample = (): void => {
-    for (const pid of pids) if (existsSync(`/proc/${pid}`)) peak = Math.max(peak, memoryBytes(pid, "RssAnon") || 0);
-  };
-  const timer = setInterval(sample, 100);
-  defer(() => clearInterval(timer));
-  return () => peak;
-}
-
 async function timePhases(archive: Archive, port: number, args: readonly string[]) {
   const starts = new Map<string, number>([["start, and list the archive", performance.now()]]);
   const { pid, lines, closed } = startBackups(archive, port, args);
-  const peak = trackMemory([pid]);
+  using memory = trackMemory(() => [pid]);
   for await (const line of lines) {
     console.error(line);
     const [phase] = PHASES.find(([, pattern]) => pattern.test(line)) ?? [];
@@ -44,7 +32,10 @@ async function timePhases(archive: Archive, port: number, args: readonly string[
   }
   if ((await closed)[0] !== 0) throw new TypeError(`kvstore backups ${args[0]} has failed.`);
   const ends = [...starts.values(), performance.now()].slice(1);
-  return { seconds: new Map([...starts].map(([phase, at], i) => [phase, (ends[i]! - at) / 1000])), peakBytes: peak() };
+  return {
+    seconds: new Map([...starts].map(([phase, at], i) => [phase, (ends[i]! - at) / 1000])),
+    peakBytes: memory.peakBytes(),
+  };
 }
 
 export async function replaySection(bucket: Bucket, options: { rounds: number; writes: number }): Promise<string[]> {
@@ -93,7 +84,7 @@ export async function largeRestoreSection(bucket: Bucket, gigabytes: number): Pr
     return { baseSeconds, perSecond, peakBytes: memoryBytes(agent.pid, "VmHWM") };
   });
   const { port, pids } = await startKvstore("sync");
-  const membersPeak = trackMemory(pids);
+  using members = trackMemory(() => pids);
   const { seconds, peakBytes } = await timePhases(archive, port, ["restore", "--yes"]);
   if ((await callRedis(port, "DBSIZE")) !== keys) throw new RangeError("The restored store has other keys.");
   const total = [...seconds.values()].reduce((sum, each) => sum + each);
@@ -105,6 +96,6 @@ export async function largeRestoreSection(bucket: Bucket, gigabytes: number): Pr
       ["phase", "seconds"],
       [...seconds, ["all", total] as const].map(([phase, each]) => [phase, fixed(each, 1)]),
     ),
-    `Peak memory: the agent ${mib(saved.peakBytes)}; without mapped files, the restore beside it ${mib(peakBytes)}, and a member ${mib(membersPeak())}. Each pod's limit is 1 GiB.`,
+    `Peak memory: the agent ${mib(saved.peakBytes)}; without mapped files, the restore beside it ${mib(peakBytes)}, and a member ${mib(members.peakBytes())}. Each pod's limit is 1 GiB.`,
   ];
 }

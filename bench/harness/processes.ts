@@ -114,6 +114,20 @@ export function memoryBytes(pid: number, field = "VmRSS"): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(status)?.[1]) * 1024;
 }
 
+/** The peak of the largest process. Without mapped files, whose pages the kernel takes back at a memory limit. */
+export function trackMemory(pids: () => readonly number[], everyMs = 100) {
+  let peakBytes = 0;
+  const timer = setInterval(() => {
+    for (const pid of pids())
+      try {
+        peakBytes = Math.max(peakBytes, memoryBytes(pid, "RssAnon") || 0);
+      } catch {
+        // It has just ended.
+      }
+  }, everyMs);
+  return { peakBytes: () => peakBytes, [Symbol.dispose]: () => clearInterval(timer) };
+}
+
 /** The bytes read from, or written to, all disks. A process's own count takes a partly changed folio for a whole one. */
 export const diskBytes = (direction: "in" | "out"): number =>
   1024 * Number(new RegExp(`^pgpg${direction} (\\d+)`, "m").exec(readFileSync("/proc/vmstat", "utf8"))?.[1]);

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { tempDir } from "../harness/cleanup.ts";
 import { ownCpuSeconds, timed } from "../harness/measure.ts";
-import { memoryBytes, processTree } from "../harness/processes.ts";
-import { type Cluster, serviceAddress, settle, startCluster, waitFor } from "../lifetime/cluster.ts";
+import { processTree, trackMemory } from "../harness/processes.ts";
+import { serviceAddress, settle, startCluster, waitFor } from "../lifetime/cluster.ts";
 import { checkSample, connectTo, EXTRA_KEYS, type Step } from "./data.ts";
 import { coresInUse, untilQuiet } from "./quiet.ts";
 
@@ -35,6 +35,7 @@ export async function measureKvstore(checkout: string, keys: number, dump: strin
   };
   const kubectl = (...args: string[]) =>
     promisify(execFile)("kubectl", ["--kubeconfig", join(cluster.home, "kubeconfig"), "-n", "kvstore", ...args]);
+  const pids = () => [cluster.pid, process.pid].flatMap(processTree).filter((pid) => pid !== process.pid);
   const readCpu = () => cluster.cpuSeconds() - ownCpuSeconds();
   await coracle("up");
   await settle(cluster, LEASE);
@@ -44,7 +45,7 @@ export async function measureKvstore(checkout: string, keys: number, dump: strin
 
   async function measure(work: () => Promise<unknown>): Promise<Cost> {
     await untilQuiet(readCpu, idleCores);
-    using memory = trackMemory(cluster);
+    using memory = trackMemory(pids, MEMORY_EVERY_MS);
     const { cpuSeconds, seconds, result } = await timed(async () => {
       const command = await timed(work);
       await untilQuiet(readCpu, idleCores);
@@ -88,17 +89,4 @@ export async function measureKvstore(checkout: string, keys: number, dump: strin
 
   const costs: Record<Step, Cost> = { import: imported, verify, disk, backup, restore };
   return { costs, idleCores };
-}
-
-function trackMemory({ pid }: Cluster) {
-  let peakBytes = 0;
-  const timer = setInterval(() => {
-    for (const each of [...processTree(pid), ...processTree(process.pid)])
-      try {
-        if (each !== process.pid) peakBytes = Math.max(peakBytes, memoryBytes(each, "RssAnon") || 0);
-      } catch {
-        // It has just ended.
-      }
-  }, MEMORY_EVERY_MS);
-  return { peakBytes: () => peakBytes, [Symbol.dispose]: () => clearInterval(timer) };
 }
