@@ -12,6 +12,8 @@ const CIPHER = "chacha20-poly1305";
 const CHUNK_BYTES = 64 * 1024;
 const NONCE_BYTES = 16;
 const TAG_BYTES = 16;
+/** Sealed chunks are passed on together, since each write to a file wakes another thread. */
+const CHUNKS_PER_WRITE = 8;
 
 /** The size of a payload without content. */
 export const EMPTY_PAYLOAD_BYTES = NONCE_BYTES + TAG_BYTES;
@@ -20,10 +22,12 @@ export async function* sealPayload(fileKey: Uint8Array, content: Chunks): Chunks
   const fileNonce = randomBytes(NONCE_BYTES);
   const key = payloadKey(fileKey, fileNonce);
   yield fileNonce;
+  const sealed: Buffer[] = [];
   let number = 0;
   for await (const { bytes, isLast } of cut(content, CHUNK_BYTES, CHUNK_BYTES)) {
     const cipher = createCipheriv(CIPHER, key, chunkNonce(number++, isLast), { authTagLength: TAG_BYTES });
-    yield Buffer.concat([cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
+    sealed.push(cipher.update(bytes), cipher.final(), cipher.getAuthTag());
+    if (isLast || number % CHUNKS_PER_WRITE === 0) yield Buffer.concat(sealed.splice(0));
   }
 }
 

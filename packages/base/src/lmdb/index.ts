@@ -22,4 +22,5 @@ export { type LockTable, watchOtherProcesses } from "./other-processes.ts";
 export { PackedPages, type PackedPagesOptions } from "./packed-pages.ts";
 export { emptyDataFile, FIRST_PACKED_PAGE, PagePacker } from "./page-packer.ts";
 export { readAhead } from "./read-ahead.ts";
-export { PageRow, type VisitRow } from "./tree-page.ts";
+export { RowBuffer } from "./row-buffer.ts";
+export { NO_LEAF, PageRow, type VisitRow } from "./tree-page.ts";

@@ -49,6 +49,8 @@ export class PackedPages {
   readonly #options: PackedPagesOptions;
   readonly #trees: Map<string, Tree>;
   readonly #row = new PageRow();
+  /** Each page is copied here, which costs less than new views of it. */
+  readonly #page: Buffer;
   #table: OpenTable | undefined;
   #number = FIRST_PACKED_PAGE;
   /** The pages of large values since the last leaf: `#largeBytes` of them, and `#awaitedPages` more. */
@@ -58,6 +60,7 @@ export class PackedPages {
 
   constructor(options: PackedPagesOptions) {
     this.#options = options;
+    this.#page = Buffer.alloc(options.pageBytes);
     this.#trees = new Map(options.tables.map((name) => [name, EMPTY_TREE]));
   }
 
@@ -70,7 +73,8 @@ export class PackedPages {
     const { pageBytes } = this.#options;
     if (pages.length % pageBytes !== 0) this.#fail("is incomplete");
     for (let at = 0; at < pages.length; at += pageBytes, this.#number++) {
-      const page = pages.subarray(at, at + pageBytes);
+      const page = this.#page;
+      pages.copy(page, 0, at);
       if (this.#awaitedPages === 0) this.#addPage(page);
       if (this.#awaitedPages === 0) continue;
       this.#largeBytes += page.copy(this.#large, this.#largeBytes);
@@ -132,6 +136,7 @@ export class PackedPages {
     if ((table.lastKey && table.lastKey.compare(key) >= 0) || !areInOrder(page, 0, count, {}, byteOrder))
       this.#fail("has keys out of order");
     let takenBytes = 0;
+    this.#row.enterLeaf();
     for (let index = 0; index < count; index++) {
       const node = nodeAt(page, index);
       const large = flagsOf(page, node) === 0 ? undefined : this.#largeValueAt(takenBytes, page, node);

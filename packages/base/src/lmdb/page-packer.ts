@@ -17,6 +17,7 @@ import {
   treeBytes,
 } from "./layout.ts";
 import { metaPages } from "./meta.ts";
+import { RowBuffer } from "./row-buffer.ts";
 import { keyOf, nodeAt, type PageRow } from "./tree-page.ts";
 
 const [MAIN_PAGE, FREE_LIST_PAGE, SPARE_PAGE] = [META_PAGES, META_PAGES + 1, META_PAGES + 2];
@@ -26,8 +27,6 @@ export const PACKED_TRANSACTION = 1;
 /** A leaf ends once it has so much in large values, which a reader of the stream must keep until the leaf comes. */
 export const LARGE_BYTES_PER_LEAF = 1024 * 1024;
 const POINTER_BYTES = 2;
-/** Up to this length, a loop is faster than `Buffer.copy`. */
-const SHORT_BYTES = 48;
 
 export const EMPTY_TREE: Tree = {
   flags: 0,
@@ -79,9 +78,9 @@ export class PagePacker {
     if (roomFor(keyBytes + inlineBytes) > leaf.freeBytes || this.#largeBytes >= LARGE_BYTES_PER_LEAF) this.#endLeaf();
     const at = leaf.addNode(keyBytes, inlineBytes, valueBytes, isLarge ? NODE_FLAGS.overflow : 0);
     const isJoined = !isLarge && row.bytes === row.page;
-    leaf.copyIn(at, row.page, row.keyStart, isJoined ? row.end : row.keyEnd);
+    leaf.copyIn(at, row, row.keyStart, isJoined ? row.end : row.keyEnd);
     if (isLarge) this.#addLargeValue(row.value(), at + keyBytes);
-    else if (!isJoined) leaf.copyIn(at + keyBytes, row.bytes, row.start, row.end);
+    else if (!isJoined) row.bytes.copy(leaf.bytes, at + keyBytes, row.start, row.end);
   }
 
   /** Call this after the last row of all. */
@@ -132,7 +131,7 @@ export class PagePacker {
     const branch = this.#branch;
     for (const { number, key } of children) {
       const keyBytes = branch.isEmpty ? 0 : key.length;
-      branch.copyIn(branch.addNode(keyBytes, 0, number % 2 ** 32, Math.floor(number / 2 ** 32)), key, 0, keyBytes);
+      key.copy(branch.bytes, branch.addNode(keyBytes, 0, number % 2 ** 32, Math.floor(number / 2 ** 32)), 0, keyBytes);
     }
     this.#addChild(level + 1, { number: this.#writePage(branch, PAGE_FLAGS.branch), key: (children[0] as Child).key });
   }
@@ -178,15 +177,14 @@ function writeHeader(page: Buffer, number: number, table: number, flags: number)
   page.writeUInt16LE(flags, PAGE.flags);
 }
 
-class NewPage {
-  readonly bytes: Buffer;
+class NewPage extends RowBuffer {
   readonly #view: DataView;
   #lower = 0;
   #upper = 0;
 
   constructor(pageBytes: number) {
-    this.#view = new DataView(new ArrayBuffer(pageBytes));
-    this.bytes = Buffer.from(this.#view.buffer);
+    super(pageBytes);
+    this.#view = new DataView(this.bytes.buffer, this.bytes.byteOffset, pageBytes);
     this.clear();
   }
 
@@ -208,12 +206,6 @@ class NewPage {
     this.#view.setUint16(node + NODE.flags, flags, true);
     this.#view.setUint16(node + NODE.keyBytes, keyBytes, true);
     return node + NODE.key;
-  }
-
-  copyIn(at: number, source: Buffer, start: number, end: number): void {
-    const { bytes } = this;
-    if (end - start > SHORT_BYTES) source.copy(bytes, at, start, end);
-    else for (let i = start; i < end; i++) bytes[at + i - start] = source[i] as number;
   }
 
   finish(number: number, table: number, flags: number): Buffer {

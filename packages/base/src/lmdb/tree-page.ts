@@ -4,6 +4,10 @@
  */
 import { int64At, NODE, NODE_FLAGS, OVERFLOW, PAGE } from "./layout.ts";
 
+/** The `leaf` of a row that lies in none. */
+export const NO_LEAF: number = 0;
+let lastLeaf = NO_LEAF;
+
 /** Where a row lies. The object and its buffers are reused for the next row. */
 export class PageRow {
   /** Has the key. */
@@ -14,9 +18,16 @@ export class PageRow {
   bytes: Buffer = this.page;
   start = 0;
   end = 0;
+  /** Another number whenever `page` has other content, for visitors that work on a whole leaf at once. */
+  leaf = NO_LEAF;
 
   static of(key: Buffer, value: Buffer): PageRow {
     return Object.assign(new PageRow(), { page: key, keyEnd: key.length, bytes: value, end: value.length });
+  }
+
+  /** Call this before the rows of each leaf, which `countNodes` must have accepted. */
+  enterLeaf(): void {
+    this.leaf = ++lastLeaf;
   }
 
   moveTo(page: Buffer, node: number, largeValue: Buffer | undefined): this {
@@ -27,6 +38,17 @@ export class PageRow {
     this.start = largeValue ? 0 : this.keyEnd;
     this.end = this.start + valueBytesOf(page, node);
     return this;
+  }
+
+  /** Visits the rows of this leaf whose values follow their keys, by ascending offset. */
+  forEachInLeaf(visit: (keyStart: number, keyEnd: number, end: number) => void): void {
+    const { page } = this;
+    for (let node = PAGE.header + uint16At(page, PAGE.upper); node < page.length; ) {
+      const keyEnd = valueStart(page, node);
+      const end = keyEnd + inlineBytes(page, node);
+      if (flagsOf(page, node) === 0) visit(node + NODE.key, keyEnd, end);
+      node = end + (end & 1);
+    }
   }
 
   key(skippedBytes = 0): Buffer {

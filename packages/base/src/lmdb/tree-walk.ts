@@ -149,6 +149,7 @@ export class TreeWalk {
     const { bytes, count } = page;
     let index = 0;
     while (index < count && this.#compareWithNext(bytes, index) < 0) index++;
+    this.#row.enterLeaf();
     for (; index < count; index++) {
       const node = nodeAt(bytes, index);
       this.#nextKey = this.#budgetBytes > 0 ? undefined : Buffer.from(keyOf(bytes, node));

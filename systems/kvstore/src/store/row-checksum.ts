@@ -4,7 +4,7 @@
  * other members, as if they were real data.
  */
 import { crc32 } from "node:zlib";
-import type { PageRow } from "@coracle/base/lmdb";
+import { NO_LEAF, type PageRow } from "@coracle/base/lmdb";
 import { crc32 as vectorCrc32 } from "@node-rs/crc32";
 import { copyShared } from "../buffers.ts";
 import { setUint32, uint32At } from "./bytes.ts";
@@ -16,7 +16,6 @@ export const CHECKSUM_BYTES = 4;
 const SHORT_BYTES = 200;
 /** From here on, the processor's vector instructions make up for a slower call. Node 20's zlib does not use them. */
 const LONG_BYTES = 2048;
-const LONG_IN_PLACE_BYTES = 768;
 /**
  * For the polynomial 0xedb88320, as in zlib's crc32. Entry `256 * n + byte` is for a byte that n others follow, so four
  * or eight bytes take one step ("slicing").
@@ -69,15 +68,52 @@ export function verifyChecksum(key: Uint8Array, row: Buffer): Buffer | undefined
   return uint32At(row, end) === checksum(key, stored) ? stored : undefined;
 }
 
+let checkedLeaf = NO_LEAF;
+let isLeafIntact = false;
+
 /** For a row in a page of the file, whose key has a prefix of one byte. */
-export function hasRightChecksum({ page, keyStart, keyEnd, bytes, start, end }: PageRow): boolean {
+export function hasRightChecksum(row: PageRow): boolean {
+  const { page, keyStart, keyEnd, bytes, start, end } = row;
   const storedEnd = end - CHECKSUM_BYTES;
   if (storedEnd < start) return false;
-  const found =
-    bytes === page && storedEnd - start < LONG_IN_PLACE_BYTES
-      ? checksumOfRange(page, keyStart + 1, storedEnd)
-      : vectorCrc32(bytes.subarray(start, storedEnd), checksumOfRange(page, keyStart + 1, keyEnd) >>> 0);
-  return (found | 0) === (uint32At(bytes, storedEnd) | 0);
+  if (row.leaf !== checkedLeaf) isLeafIntact = row.leaf !== NO_LEAF && hasRightChecksums(row);
+  checkedLeaf = row.leaf;
+  if (isLeafIntact && bytes === page) return true;
+  const ofKey = checksumOfRange(page, keyStart + 1, keyEnd) >>> 0;
+  return vectorCrc32(bytes.subarray(start, storedEnd), ofKey) === uint32At(bytes, storedEnd);
+}
+
+/** As a CRC-32 is given and returned, which is inverted. */
+const EMPTY_REGISTER = 0xffffffff;
+let leafCopy = Buffer.alloc(0);
+let leafView = new DataView(leafCopy.buffer);
+
+/**
+ * Checks the rows of a leaf, but for large values, in one native call. Bytes that are followed by their CRC's register
+ * leave that register empty, and zeros keep it so. So a copy of the leaf gets zeros between its rows, each checksum as a
+ * register, and each row's first word inverted, as a new CRC-32 would. One wrong row always leaves a remainder. Those
+ * of several cancel out as rarely as a wrong row has the right checksum.
+ */
+function hasRightChecksums(row: PageRow): boolean {
+  if (leafCopy.length !== row.page.length) {
+    leafCopy = Buffer.alloc(row.page.length);
+    leafView = new DataView(leafCopy.buffer);
+  }
+  leafCopy.set(row.page);
+  const view = leafView;
+  let first = 0;
+  let last = 0;
+  let areLongEnough = true;
+  row.forEachInLeaf((keyStart, keyEnd, end) => {
+    areLongEnough &&= keyEnd > keyStart && end - keyEnd >= CHECKSUM_BYTES;
+    if (!areLongEnough) return;
+    first ||= keyStart;
+    for (let at = last || first; at <= keyStart; at++) view.setUint8(at, 0);
+    view.setInt32(end - CHECKSUM_BYTES, ~view.getInt32(end - CHECKSUM_BYTES), true);
+    view.setInt32(keyStart + 1, ~view.getInt32(keyStart + 1));
+    last = end;
+  });
+  return areLongEnough && vectorCrc32(leafCopy.subarray(first, last), EMPTY_REGISTER) === EMPTY_REGISTER;
 }
 
 let viewed: Buffer | undefined;

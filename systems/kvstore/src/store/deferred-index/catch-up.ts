@@ -11,7 +11,7 @@ import { otherTableSet } from "../table-names.ts";
 
 export const INDEX_LIMITS = {
   /** A smaller index costs little to rewrite. */
-  minEntries: 32_768,
+  minEntries: 131_072,
   /** About a million small rows, whose entries take at most 64 MiB. */
   windowWeight: 512 * 1024 * 1024,
   /** Each may change a page. */

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
-import type { PageRow } from "@coracle/base/lmdb";
+import { type PageRow, RowBuffer } from "@coracle/base/lmdb";
 import { copyRange } from "../../buffers.ts";
 import { setUint32 } from "../bytes.ts";
 import { CHECKSUM_BYTES } from "../row-checksum.ts";
@@ -9,7 +9,8 @@ const JOINED_BYTES = 16 * 1024;
 /** SHA-256 of each row's two lengths, key and value. A call into OpenSSL costs more than a short row, so they are joined. */
 export class RowHash {
   readonly #hash = createHash("sha256");
-  readonly #joined = Buffer.alloc(JOINED_BYTES);
+  readonly #rows = new RowBuffer(JOINED_BYTES);
+  readonly #joined = this.#rows.bytes;
   #end = 0;
 
   addByte(byte: number): this {
@@ -25,12 +26,16 @@ export class RowHash {
   }
 
   /** Like `add`, for a row of the file, without the first `skippedBytes` of its key. Returns the sum of its lengths. */
-  addInPlace({ page, keyStart, keyEnd, bytes, start, end }: PageRow, skippedBytes = 0): number {
+  addInPlace(row: PageRow, skippedBytes = 0): number {
+    const { page, keyStart, keyEnd, bytes, start, end } = row;
     const from = keyStart + 1 + skippedBytes;
     const to = end - CHECKSUM_BYTES;
     this.#addLengths(keyEnd - from, to - start);
-    if (bytes !== page) this.#addRange(page, from, keyEnd);
-    this.#addRange(bytes, bytes === page ? from : start, to);
+    if (bytes === page && to - from <= JOINED_BYTES) this.#rows.copyIn(this.#reserve(to - from), row, from, to);
+    else {
+      this.#addRange(page, from, keyEnd);
+      this.#addRange(bytes, start, to);
+    }
     return keyEnd - from + to - start;
   }
 
