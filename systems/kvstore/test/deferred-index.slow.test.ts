@@ -57,6 +57,7 @@ describe("the expiry index of a restore", () => {
       comparePages,
       () => store.scrub(unpaced),
       () => store.flushStaged(),
+      () => store.compact({ disk: { fits: () => true, freeBytes: Infinity } }),
       async () => {
         await store.close();
         store = await open(SMALL, store.dir);

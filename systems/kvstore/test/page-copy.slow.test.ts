@@ -3,7 +3,15 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { damageIn, unpaced } from "@coracle/base/integrity";
-import { checkLmdbFile, DataFile, dataFileBytes, dataFileIn, FileVersion } from "@coracle/base/lmdb";
+import {
+  checkLmdbFile,
+  DataFile,
+  dataFileBytes,
+  dataFileIn,
+  FileVersion,
+  PagePacker,
+  PageRow,
+} from "@coracle/base/lmdb";
 import { open as openEnvironment } from "lmdb";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { BASE_FILE, ContentDigest, PAGES_FILE } from "../src/archive/content.ts";
@@ -11,11 +19,12 @@ import { installBase } from "../src/archive/install-base.ts";
 import { contentOf } from "../src/archive/replay.ts";
 import { encodeEntry, type Operation } from "../src/store/entry.ts";
 import { indexKey } from "../src/store/expiry-index.ts";
-import { RowChecks } from "../src/store/integrity/row-checks.ts";
+import { fileKeyOf, RowChecks } from "../src/store/integrity/row-checks.ts";
 import { operation } from "../src/store/operations.ts";
 import { CopyScrub } from "../src/store/page-copy/copy-scrub.ts";
 import { PAGES_FORMAT, PIECE_BYTES, PieceReader, PieceWriter, readHeader } from "../src/store/page-copy/pieces.ts";
 import { pageCopyOf } from "../src/store/page-copy/send.ts";
+import { hasRightChecksum, withChecksum } from "../src/store/row-checksum.ts";
 import { openStore, type Store } from "../src/store/store.ts";
 import { storedValue } from "../src/store/value.ts";
 import { many } from "./support/every-type.ts";
@@ -210,6 +219,25 @@ describe("a flipped bit", () => {
       outcomes.add(await install(pages).catch((error) => error.code ?? error));
     }
     expect(outcomes).toEqual(new Set(["same", "bad-snapshot"]));
+  });
+
+  it("in any byte of a row fails that row alone, also if its neighbour has the same one flipped", () => {
+    const keys = ["", "a", "ab", "abcdefgh", "abcdefgi"].map((key) => Buffer.from(key));
+    let leaf = Buffer.alloc(0);
+    const packer = new PagePacker(PAGE_BYTES, (page) => {
+      leaf = Buffer.from(page);
+    });
+    for (const key of keys) packer.add(0, PageRow.of(fileKeyOf(key), withChecksum(key, storedValue(key))));
+    packer.endTable();
+    const row = new PageRow();
+    const rowAt = (index: number) => row.moveTo(leaf, 24 + leaf.readUInt16LE(24 + 2 * index), undefined);
+    for (const damaged of [[0], [1], [2], [3], [4], [3, 4]])
+      for (let offset = 1; offset < rowAt(damaged[0]).end - row.keyStart; offset++)
+        for (const expected of [damaged, []]) {
+          for (const index of damaged) leaf[rowAt(index).keyStart + offset] ^= 1 << (offset % 8);
+          row.enterLeaf();
+          expect([...keys.keys()].filter((index) => !hasRightChecksum(rowAt(index)))).toEqual(expected);
+        }
   });
 
   it("in the expiry index is found by a scrub during which expiries change", async () => {

@@ -22,6 +22,9 @@ const MIN_COLD_CHANGES = 4096;
 /** With so many pending transactions, the larger size applies again. Only a replica gets there: it can't slow writes. */
 const MAX_COLD_PENDING = 8;
 
+export const maxTransactionPages = (memoryLimitBytes = DEFAULT_LIMIT_BYTES): number =>
+  (memoryLimitBytes * MEMORY_SHARE) / PAGE_BYTES;
+
 export function maxTransactionChanges(
   { sizeBytes, reusableBytes }: FileUse,
   hasExpiries: boolean,
@@ -34,5 +37,5 @@ export function maxTransactionChanges(
   const pagesPerChange = hasExpiries ? 2 : 1;
   if (sizeBytes - reusableBytes > memoryLimitBytes && pending < MAX_COLD_PENDING)
     return Math.max(MIN_COLD_CHANGES, (memoryLimitBytes * COLD_MEMORY_SHARE) / PAGE_BYTES / pagesPerChange);
-  return Math.max(MIN_CHANGES, maxBytes / PAGE_BYTES / pagesPerChange);
+  return Math.max(MIN_CHANGES, maxTransactionPages(memoryLimitBytes) / pagesPerChange);
 }

@@ -1,7 +1,7 @@
 /**
  * A restore's rows come in key order, and their expiries in none. If each transaction indexed its own, it would rewrite
  * a page of a large index for each of them. So the writer thread leaves them out, and adds those of about a million rows
- * (a "window") together, in the index's order. Decision 044 has the alternatives.
+ * (a "window") together, in the index's order. Decision 005 has the alternatives.
  *
  * Invariants, after each transaction:
  * 1. Only the staged table of keys lacks entries, and only for the range of keys that the file's metadata names.
@@ -18,7 +18,13 @@ import { applyChanges, type DefersIndex } from "../lmdb-changes.ts";
 import type { LmdbFile, TableSet } from "../lmdb-file.ts";
 import type { LmdbTables } from "../lmdb-table.ts";
 import type { CommitTask, IndexTask } from "../lmdb-writer.ts";
-import { checkMetadata, readRestoreState, replaceRestoreState, writeMetadata } from "../meta-table.ts";
+import {
+  checkMetadata,
+  isMetadataIntact,
+  readRestoreState,
+  replaceRestoreState,
+  writeMetadata,
+} from "../meta-table.ts";
 import { type UnindexedRange, withUnindexed } from "../restore-state.ts";
 import { CHECKSUM_BYTES } from "../row-checksum.ts";
 import { SortedRun } from "../sorted-run.ts";
@@ -50,7 +56,9 @@ export class IndexBacklog {
   }
 
   commit({ changes, defersIndex, restoreState, ...metadata }: CommitTask): void {
-    const before = this.#read();
+    // Outside a restore, a commit needs nothing of the former metadata, and replaces it even if it is damaged.
+    const isRead = restoreState.staged !== undefined || isMetadataIntact(this.#lmdb.meta);
+    const before = isRead ? this.#read() : { tableSet: otherTableSet(restoreState.live), range: undefined };
     const range = changes[before.tableSet]?.clears ? undefined : before.range;
     if (range && before.tableSet === restoreState.live)
       throw new KvStoreError("failed", "A restore has ended before its expiry index was complete.");

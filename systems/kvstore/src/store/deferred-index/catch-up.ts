@@ -2,20 +2,22 @@
  * Decides when the writer thread may put off a restore's expiry index, and when it catches up (backlog.ts). That is each
  * member's own affair, since nothing reads the index before the restore's last step. Steps take turns with other writes.
  */
+import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import type { KvStoreError } from "../../errors.ts";
 import type { StoreParts } from "../compaction.ts";
 import { renew } from "../lmdb-table.ts";
 import { isMetadataIntact, readRestoreState } from "../meta-table.ts";
 import type { StagedRestoreState, UnindexedRange } from "../restore-state.ts";
 import { otherTableSet } from "../table-names.ts";
+import { maxTransactionPages } from "../transaction-size.ts";
 
 export const INDEX_LIMITS = {
   /** A smaller index costs little to rewrite. */
   minEntries: 131_072,
   /** About a million small rows, whose entries take at most 64 MiB. */
   windowWeight: 512 * 1024 * 1024,
-  /** Each may change a page. */
-  stepEntries: 32_768,
+  /** Each may change a page. They are twice the rows of a large file's transaction, so the steps gain on those. */
+  stepEntries: maxTransactionPages(memoryLimitBytes()),
 };
 
 export type IndexLimits = Readonly<typeof INDEX_LIMITS>;
@@ -43,6 +45,8 @@ export class IndexCatchUp {
   #holds = 0;
   /** Whether the write under way may leave entries out. */
   #isDeferring = false;
+  /** Whether rows that were not weighed may follow the range. It must then end before another begins. */
+  #isRangeClosed = true;
   #isStepping = false;
   #idleTimer: NodeJS.Timeout | undefined;
   #writtenParts: number | undefined;
@@ -55,17 +59,22 @@ export class IndexCatchUp {
 
   /** Call this as a generation with this state is written. Returns whether it may leave entries out. */
   beforeWrite({ live, staged }: StagedRestoreState): boolean {
-    const [now, { minEntries, windowWeight }] = [this.#owner.state(), this.#limits];
+    const now = this.#owner.state();
     // Earlier releases can finish a restore that is not resumable, and know of no backlog.
     const isUploading = staged?.isResumable === true && staged.id === now.staged?.id && live === now.live;
     this.#isDeferring =
       isUploading &&
       this.#holds === 0 &&
-      this.#store.tables[otherTableSet(live)].expiring >= minEntries &&
-      (this.#range?.weight ?? 0) < MAX_WINDOWS * windowWeight;
+      this.#store.tables[otherTableSet(live)].expiring >= this.#limits.minEntries &&
+      this.#mayGrow(this.#range);
+    this.#isRangeClosed = !this.#isDeferring;
     if (this.#isDeferring && staged?.parts !== this.#writtenParts) this.#awaitIdleness();
     this.#writtenParts = staged?.parts;
     return this.#isDeferring;
+  }
+
+  #mayGrow(range: UnindexedRange | undefined): boolean {
+    return !range || (!this.#isRangeClosed && range.weight < MAX_WINDOWS * this.#limits.windowWeight);
   }
 
   afterWrite(): void {
@@ -108,10 +117,13 @@ export class IndexCatchUp {
 
   /** A step under way counts, since the file may show its end before this thread has counted its entries. */
   get #mayLag(): boolean {
-    return this.#owner.mayWrite() && (this.#isDeferring || this.#isStepping || this.#range !== undefined);
+    if (!this.#owner.mayWrite()) return false;
+    return (
+      this.#isDeferring || this.#isStepping || this.#range !== undefined || !isMetadataIntact(this.#store.lmdb.meta)
+    );
   }
 
-  /** Damaged metadata fails the next write. */
+  /** Damaged metadata is for the writer thread to report. */
   get #range(): UnindexedRange | undefined {
     const { meta } = this.#store.lmdb;
     return isMetadataIntact(meta) ? readRestoreState(meta).staged?.unindexed : undefined;
@@ -129,7 +141,7 @@ export class IndexCatchUp {
 
   #stepIfDue(): void {
     const range = this.#owner.state().staged && this.#owner.mayWrite() && this.#range;
-    if (range && (!this.#idleTimer || range.weight >= this.#limits.windowWeight)) this.#step();
+    if (range && (this.#isRangeClosed || !this.#idleTimer || range.weight >= this.#limits.windowWeight)) this.#step();
   }
 
   #afterStep(waiter: (failure?: KvStoreError) => void): void {
