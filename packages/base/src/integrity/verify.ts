@@ -14,7 +14,7 @@ export interface VerifyTarget {
 export interface VerifyOptions {
   /** How long to wait while no member makes progress; default 60 s. */
   readonly timeoutMs?: number | undefined;
-  /** Default 250 ms. */
+  /** Between the first polls; later ones are up to four times as far apart. Default 250 ms. */
   readonly pollMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called whenever the line changes. */
@@ -25,6 +25,8 @@ export interface VerifyOptions {
 const MAX_ROUNDS = 4;
 /** Before the second round, and twice as many before the third. */
 const PAUSE_POLLS = 4;
+const POLLS_PER_SLOWDOWN = 4;
+const MAX_SLOWDOWN = 4;
 /** A member that restarts again and again is not followed for ever. */
 const MAX_REQUESTS = 2 * MAX_ROUNDS;
 
@@ -46,8 +48,9 @@ export async function verifyMembers(
 }
 
 /** Resolves with true once all checks have ended, and with false at the timeout. */
-async function follow(checks: readonly MemberCheck[], options: VerifyOptions): Promise<boolean> {
+async function follow(checks: readonly MemberCheck[], options: VerifyOptions & { pollMs: number }): Promise<boolean> {
   const { timeoutMs = 60_000, pollMs, signal, onProgress } = options;
+  let polls = 0;
   let last = { line: "", position: "", movedAt: 0 };
   for (;;) {
     await Promise.all(checks.map((check) => check.poll()));
@@ -58,7 +61,9 @@ async function follow(checks: readonly MemberCheck[], options: VerifyOptions): P
     const position = waiting.map(({ name, progress }) => `${name} ${progress}`).join();
     last = { line, position, movedAt: position === last.position ? last.movedAt : performance.now() };
     if (performance.now() - last.movedAt > timeoutMs) return false;
-    await delay(pollMs, undefined, signal && { signal });
+    // A poll costs each member and the API server some milliseconds, so a long check is asked less often.
+    const slowdown = Math.min(MAX_SLOWDOWN, 1 + polls++ / POLLS_PER_SLOWDOWN);
+    await delay(slowdown * pollMs, undefined, signal && { signal });
   }
 }
 

@@ -9,7 +9,8 @@ import { isTooOld, needsKey, runInAgent } from "./agent-command.ts";
 import { type Selection, withinTimeout } from "./archive.ts";
 import type { RestoreRequest } from "./restore-request.ts";
 
-const POLL_MS = 250;
+/** Clients are served meanwhile, and need the processors. */
+const POLL_MS = 1000;
 /** A URL may be one that only this machine can read. */
 const URL_PREVIEW_MS = 60_000;
 /** An agent that takes no base backup for this long won't soon. */
