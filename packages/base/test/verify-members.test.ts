@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { verifyMembers } from "../src/integrity/index.ts";
 
 /** `afterCheck` gives what the report has once that many checks were requested. */
@@ -42,4 +42,17 @@ it.each([
 ])("verifyMembers judges %s", async (_, targets, expected) => {
   const { verdict, members } = await verifyMembers(targets, { pollMs: 1, timeoutMs: 50 });
   expect(`${verdict}: ${members.map(({ state }) => state).join(" ")}`).toBe(expected);
+});
+
+it("verifyMembers shows the share and the rate of a long check", async () => {
+  let progress = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => progress * 40_000);
+  onTestFinished(() => clock.mockRestore());
+  const slow = good("a", () => {
+    progress += 0.5;
+    return progress < 1 && { progress, lastCheck: { number: 0 } };
+  });
+  const lines = [];
+  await verifyMembers([slow], { pollMs: 1, onProgress: (line) => lines.push(line) });
+  expect(lines).toEqual(["a: 0 % checked", "a: 50 % checked (2.5 %/s)"]);
 });

@@ -27,6 +27,7 @@ const MAX_ROUNDS = 4;
 const PAUSE_POLLS = 4;
 const POLLS_PER_SLOWDOWN = 4;
 const MAX_SLOWDOWN = 4;
+const RATE_AFTER_MS = 2000;
 /** A member that restarts again and again is not followed for ever. */
 const MAX_REQUESTS = 2 * MAX_ROUNDS;
 
@@ -67,6 +68,13 @@ async function follow(checks: readonly MemberCheck[], options: VerifyOptions & {
   }
 }
 
+/** A check has stages that count different things, so its rate is a share too. */
+function describeProgress(share: number, elapsedMs: number): string {
+  const percent = 100 * share;
+  const rate = Number((percent / (elapsedMs / 1000)).toPrecision(2));
+  return `${Math.floor(percent)} % checked${share > 0 && elapsedMs >= RATE_AFTER_MS ? ` (${rate} %/s)` : ""}`;
+}
+
 class MemberCheck implements Observation {
   readonly name: string;
   report: IntegrityReport | undefined;
@@ -76,6 +84,7 @@ class MemberCheck implements Observation {
   hasEnded = false;
   readonly #target: VerifyTarget;
   #request: { readonly run: string; readonly check: number } | undefined;
+  #requestedAtMs = 0;
   #requests = 0;
   #repairsBefore: number | undefined;
 
@@ -106,6 +115,7 @@ class MemberCheck implements Observation {
     if (this.#request?.run !== run) {
       if (this.#requests === MAX_REQUESTS) return this.#end("it restarts during each check");
       this.#request = await this.#target.requestCheck();
+      this.#requestedAtMs = performance.now();
       this.#requests++;
       this.progress = 0;
     } else if (lastCheck && lastCheck.number >= this.#request.check) {
@@ -113,7 +123,7 @@ class MemberCheck implements Observation {
       this.finding = findingOf(lastCheck.damage);
       return this.#end(lastCheck.failure);
     } else this.progress = progress;
-    this.pending = `${Math.floor(this.progress * 100)} % checked`;
+    this.pending = describeProgress(this.progress, performance.now() - this.#requestedAtMs);
   }
 
   #end(failure: string | undefined): void {
