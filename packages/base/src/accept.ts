@@ -36,6 +36,9 @@ const EXPECTED_MS = 5000;
 const CAPPED_BACKLOG = 32;
 const CAPPED_SHARE = 0.8;
 
+/** A CPU limit lets a process run ten times a second, so this still admits about 20 connections in that time. */
+const THROTTLED_BACKLOG = 1;
+
 const acceptors = new Set<Acceptor>();
 
 /** The parts of Node's TCP handles that its types omit. */
@@ -70,6 +73,14 @@ export function expectStorm(): void {
   for (const acceptor of acceptors) acceptor.expectStorm();
 }
 
+/**
+ * Admits hardly any new clients for a while, if this process gets little CPU time. For a thread that passes its work on
+ * to another: it empties its own queue of connections, with the time that the other needs.
+ */
+export function throttleConnections(): void {
+  if (cpuPressure.recent >= CAPPED_SHARE) for (const acceptor of acceptors) acceptor.throttle();
+}
+
 class Acceptor {
   readonly #handle: ListeningHandle;
   readonly #isOpen: () => boolean;
@@ -80,6 +91,7 @@ class Acceptor {
   /** Set while each turn brings a connection, which means that the kernel's queue has not been empty. */
   #streak: { readonly since: number; count: number } | undefined;
   #growsFrom = 0;
+  #throttledUntil = 0;
   #growth: NodeJS.Timeout | undefined;
 
   constructor(handle: ListeningHandle, isOpen: () => boolean) {
@@ -92,6 +104,16 @@ class Acceptor {
   expectStorm(): void {
     this.#growsFrom = performance.now() + EXPECTED_MS;
     this.#setBacklog(MIN_BACKLOG);
+  }
+
+  throttle(): void {
+    const wasThrottled = this.#isThrottled;
+    this.#throttledUntil = performance.now() + EXPECTED_MS;
+    if (!wasThrottled) this.#setBacklog(MIN_BACKLOG);
+  }
+
+  get #isThrottled(): boolean {
+    return performance.now() < this.#throttledUntil;
   }
 
   readonly #onConnection = (status: number, client?: ClientHandle): void => {
@@ -131,14 +153,15 @@ class Acceptor {
   #setBacklog(wanted: number): void {
     const backlog = Math.max(MIN_BACKLOG, Math.min(wanted, MAX_BACKLOG));
     const isCapped = cpuPressure.recent >= CAPPED_SHARE;
+    const cap = isCapped ? CAPPED_BACKLOG : MAX_BACKLOG;
     // Listening again changes only the length. Connections that are in the queue stay there.
-    if (this.#isOpen()) this.#handle.listen(isCapped ? Math.min(backlog, CAPPED_BACKLOG) : backlog);
+    if (this.#isOpen()) this.#handle.listen(this.#isThrottled ? THROTTLED_BACKLOG : Math.min(backlog, cap));
     holdBackCompiler(this, backlog <= STORM_BACKLOG);
     clearInterval(this.#growth);
-    if (backlog === MAX_BACKLOG && !isCapped) return;
+    if (backlog === MAX_BACKLOG && !isCapped && !this.#isThrottled) return;
     const dueAt = performance.now() + STARVED_GROWTH_MS;
     this.#growth = setInterval(() => {
-      if (performance.now() < this.#growsFrom) return;
+      if (performance.now() < this.#growsFrom || this.#isThrottled) return;
       if (performance.now() >= dueAt || !(cpuPressure.isStarved || this.#streak)) this.#setBacklog(2 * backlog);
     }, STANDING_MS).unref();
   }

@@ -22,6 +22,9 @@ export function cpuWaitMs(): number | undefined {
   }
 }
 
+/** For a process that is too young to have samples. */
+export const isStarvedSinceStart = (): boolean => (cpuWaitMs() ?? 0) >= STARVED_SHARE * performance.now();
+
 /** The share of the time spent waiting for a core, from 0 to 1. Time before the first sample counts as no wait. */
 export class CpuPressure {
   #samples: { readonly atMs: number; readonly waitMs: number }[] = [];

@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { acceptInBatches, expectStorm } from "../src/accept.ts";
+import { acceptInBatches, expectStorm, throttleConnections } from "../src/accept.ts";
 import { cpuPressure } from "../src/cpu-pressure.ts";
 
 async function start(onSocket: (socket: Socket) => void) {
@@ -94,6 +94,21 @@ it("shortens the queue and pauses the compiler before an expected storm, and res
   vi.runAllTimers();
   expect(listen).toHaveBeenLastCalledWith(511);
   expect(switches()).toEqual(expected);
+});
+
+it("throttles connections only if the process hardly gets a core, and only while it is asked to", async () => {
+  const { listen } = await start(() => {});
+  throttleConnections();
+  expect(listen).not.toHaveBeenCalled();
+  const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
+  for (let second = 0; second < 20; second++) {
+    throttleConnections();
+    vi.advanceTimersByTime(1000);
+  }
+  expect(listen.mock.calls).toEqual([[1]]);
+  pressure.mockRestore();
+  vi.runAllTimers();
+  expect(listen).toHaveBeenLastCalledWith(511);
 });
 
 it("leaves the queue alone after a pause in which only a few clients came", async () => {
