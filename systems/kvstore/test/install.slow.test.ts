@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { installBackup } from "@coracle/backup/archive";
 import { eventually, until } from "@coracle/testing";
 import { expect, test } from "vitest";
+import { encodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/operations.ts";
 import { moment, startArchive } from "./support/archive.ts";
 import { callOn, ShardedStore } from "./support/shards.ts";
 
@@ -78,6 +80,73 @@ test("three members found a new store on their copies, which is archived and can
   expect(await site.values()).toEqual(["base+log+new", "base+log"]);
   await archive.flush();
   expect(await archive.stringsAt()).toEqual(["a=base+log+new", "b=base+log"]);
+});
+
+/** A new store that serves, beside the archive of a lost one. Its first restore is killed right before the commit. */
+async function newStoreBeside(lost, options) {
+  await lost.archive.flush();
+  const store = await ShardedStore.create(options);
+  if (options.wanted) await store.balanced();
+  const archive = await startArchive(store);
+  const restarts: Promise<unknown>[] = [];
+  for (const [shard, { members }] of store.groups.entries())
+    for (const { id, replica, stop } of members) {
+      const restart = async () => {
+        await site.beforeStop(replica);
+        await stop();
+        await store.start(shard, id);
+      };
+      replica.mustRestart.addEventListener("abort", () => restarts.push(restart()));
+    }
+  const from = { ...lost.archive.options, store: lost.archive.status().store };
+  const site = {
+    beforeStop: async (_replica): Promise<unknown> => undefined,
+    call: async (name, key, ...args) =>
+      String(await callOn(await (options.wanted ? store.ownerOf(key) : store.primary(0)), name, key, ...args)),
+    install: () => installBackup(archive.system, from),
+    async [Symbol.asyncDispose]() {
+      await Promise.all(restarts);
+      await archive[Symbol.asyncDispose]();
+      await store[Symbol.asyncDispose]();
+    },
+  };
+  const command = new AbortController();
+  const review = () => {
+    command.abort(new Error("killed"));
+    return { summary: "" };
+  };
+  const { install } = archive.system;
+  const survey = async (...args) => ({ ...(await install.survey(...args)), review });
+  const killed = { ...archive.system, install: { ...install, survey } };
+  await expect(installBackup(killed, { ...from, signal: command.signal })).rejects.toThrow("killed");
+  return site;
+}
+
+test.each([
+  { shards: 1, members: 3 },
+  { shards: 2, wanted: 2 },
+])("a new store that serves installs the archive, while a client retries: %j", async (options) => {
+  await using lost = await archivedStore({ ...options, members: 1 });
+  await using site = await newStoreBeside(lost, options);
+  await expect(site.call("SET", "c", "early")).rejects.toThrow("LOADING");
+  const writing = eventually(() => site.call("SET", "c", "new"), undefined, 120_000);
+  expect(await site.install()).toMatchObject({ outcome: "installed", summary: "2 keys" });
+  await writing;
+  expect(await Promise.all([..."abc"].map((key) => site.call("GET", key)))).toEqual(["base+log", "base+log", "new"]);
+});
+
+test("a write that was under way, and is acknowledged after the order to commit, stays", async () => {
+  await using lost = await archivedStore({ shards: 1 });
+  await using site = await newStoreBeside(lost, { shards: 1 });
+  site.beforeStop = ({ log }) => log.propose(encodeEntry(Date.now(), [operation("append", "c", "late")]));
+  await expect(site.install()).rejects.toThrow("is part of a running store");
+  expect(await site.call("GET", "c")).toBe("late");
+});
+
+test("a store that was emptied by mistake does not install its own archive", async () => {
+  await using site = await archivedStore({ shards: 1 });
+  await site.call("FLUSHALL", "SYNC");
+  expect(await site.install()).toEqual({ unsuited: "kvstore-0 is part of a running store" });
 });
 
 test("nothing is installed while a member that the Lease names is silent", async () => {

@@ -2,6 +2,7 @@
 import type { Route } from "../catalogue/coverage.ts";
 import type { Plan } from "../catalogue/plan.ts";
 import { BackupError, MemberError } from "../errors.ts";
+import { diskIdOf } from "../format/names.ts";
 import type { StagedCopy, Unsuited } from "../source.ts";
 import { DAY_MS, formatBytes } from "../units.ts";
 import type { Member } from "./links.ts";
@@ -40,6 +41,14 @@ export function whyNotNeeded(members: readonly Member[], nowMs: number): Unsuite
     kind === "installed" ? nowMs - (staged?.atMs ?? 0) < REMEMBER_MS : kind === "waiting";
   const running = members.find(({ status }) => status.kind !== "starting");
   return running && !members.some(isConcerned) ? { unsuited: describe(running) } : undefined;
+}
+
+/** A store that was emptied by mistake goes back through its log, so that it keeps its id and its clients. */
+export function whyKeptRunning(members: readonly Member[], { source, shard }: InstallJob): Unsuited | undefined {
+  const running = members.find(
+    ({ status: { emptyStore } }) => emptyStore && (shard !== undefined || emptyStore === diskIdOf(source.store)),
+  );
+  return running && { unsuited: `${running.id} is part of a running store` };
 }
 
 /** Undefined if the archive no longer has the job's base backups. */

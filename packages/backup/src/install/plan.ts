@@ -8,7 +8,7 @@ import { HistoryReader } from "../recovery/history.ts";
 import type { RestoreBackupOptions } from "../recovery/restore.ts";
 import { findUnlistedBases } from "../recovery/unlisted.ts";
 import type { BackupSystem, InstallSurvey, Unsuited } from "../source.ts";
-import { checkRoom, findJob, nextStep, routesOfJob, shardsOf, whyNotNeeded } from "./decide.ts";
+import { checkRoom, findJob, nextStep, routesOfJob, shardsOf, whyKeptRunning, whyNotNeeded } from "./decide.ts";
 import type { Member } from "./links.ts";
 import type { ShardWork } from "./report.ts";
 import type { InstallJob } from "./types.ts";
@@ -46,7 +46,7 @@ export async function planFor(
   const best = choices.map(([route]) => route);
   const begun = findJob(members, plan, shard);
   const fresh = newJob(recovery, best, survey.store);
-  const step = nextStep(members, begun ?? fresh);
+  const step = whyKeptRunning(members, begun ?? fresh) ?? nextStep(members, begun ?? fresh);
   if (typeof step !== "string") return step;
   if (begun && step !== "stage") return { recovery, job: begun, shards: [], isFinished: step === "done", warnings: [] };
 

@@ -42,6 +42,8 @@ export const covers = ({ part, offset, bytes }: Piece, wanted: Cursor | undefine
 /** What a member keeps on its disk about its last job. */
 export interface Receipt {
   readonly job: InstallJob;
+  /** Whether the job began on an empty store that served clients. */
+  readonly wasServing?: boolean;
   readonly staged?: { readonly copy: StagedCopy; readonly atMs: number };
   /** Set once the copy has become the member's data. */
   readonly isSpent?: boolean;

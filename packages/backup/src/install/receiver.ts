@@ -8,6 +8,7 @@ import { replaceFile, syncPath } from "@coracle/base/files";
 import { checkedJson, parseCheckedJson } from "@coracle/base/integrity";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import { BackupError } from "../errors.ts";
+import { MINUTE_MS } from "../units.ts";
 import {
   decodeMessage,
   encodeMessage,
@@ -21,6 +22,8 @@ import type { Installer, InstallerState } from "./types.ts";
 
 const RECEIPT_FILE = "receipt.json";
 const TIDY_EVERY_MS = 1000;
+/** An empty store serves again once its restore has been silent for so long. */
+const HOLD_MS = 5 * MINUTE_MS;
 
 export interface ReceiverOptions {
   readonly id: string;
@@ -43,6 +46,7 @@ export class InstallReceiver {
   #receipt: Receipt | undefined;
   #staging: Staging | undefined;
   #tidyTimer: NodeJS.Timeout | undefined;
+  #heldUntilMs = performance.now() + HOLD_MS;
 
   /** Deletes a copy whose receipt is missing or damaged. */
   static async open(options: ReceiverOptions): Promise<InstallReceiver> {
@@ -65,6 +69,12 @@ export class InstallReceiver {
 
   get state(): InstallerState {
     return this.#options.installer.state(this.#receipt?.job);
+  }
+
+  /** Whether clients must be refused, since their first write would end the restore of an empty store. */
+  get isHolding(): boolean {
+    if (!this.#receipt?.wasServing || this.#receipt.isSpent || performance.now() > this.#heldUntilMs) return false;
+    return ["waiting", "starting"].includes(this.state.kind);
   }
 
   /** Opens its port, unless that is open, and resolves with it. */
@@ -99,6 +109,8 @@ export class InstallReceiver {
   /** A request that does not fit the member's state does nothing. The status shows why. */
   async #answer(method: string, payload: Buffer): Promise<Buffer> {
     if (!Object.hasOwn(this.#handlers, method)) throw new BackupError("refused", `no such method: ${method}`);
+    // A dry run asks only for the status, and must not close a store.
+    if (method !== "status" || this.isHolding) this.#heldUntilMs = performance.now() + HOLD_MS;
     await this.#serially(async () => {
       await this.#tidy();
       await this.#handlers[method as keyof Requests](...decodeMessage<never>(payload));
@@ -121,18 +133,20 @@ export class InstallReceiver {
   }
 
   async #begin({ job, ...source }: Requests["begin"]): Promise<void> {
-    if (this.state.kind !== "waiting") return;
+    const { kind, emptyStore } = this.state;
+    if (kind !== "waiting") return;
     if (!this.#holds(job.id)) await this.#discard();
     if (this.#receipt?.staged || this.#staging?.headway) return;
     const dir = this.#copyDir;
     await mkdir(dir, { recursive: true, mode: 0o700 });
     await syncPath(dirname(this.#options.dir));
-    await this.#record({ job });
+    const receipt = { job, wasServing: emptyStore !== undefined };
+    await this.#record(receipt);
     this.#keepTidy();
     this.#staging = new Staging(source, async (context, history) => {
       try {
         const copy = await this.#options.installer.stage({ ...context, job, dir }, history);
-        await this.#record({ job, staged: { copy, atMs: Date.now() } });
+        await this.#record({ ...receipt, staged: { copy, atMs: Date.now() } });
       } catch (error) {
         if (!context.signal.aborted) await remove(dir);
         throw error;
@@ -162,9 +176,10 @@ export class InstallReceiver {
 
   /** A restore that was given up must not keep its room, or be committed after a later loss. */
   async #tidy(): Promise<void> {
-    const [receipt, { kind }] = [this.#receipt, this.state];
+    const [receipt, { kind, emptyStore }] = [this.#receipt, this.state];
     if (!receipt) return;
-    if (kind === (receipt.isSpent ? "waiting" : "occupied")) return this.#discard();
+    const hasStartedEmpty = emptyStore !== undefined && !receipt.wasServing;
+    if (hasStartedEmpty || kind === (receipt.isSpent ? "waiting" : "occupied")) return this.#discard();
     if (kind !== "installed" || receipt.isSpent) return;
     await remove(this.#copyDir);
     await this.#record({ ...receipt, isSpent: true });

@@ -38,7 +38,8 @@ export async function runPlan(
     const step = nextStep(links, job);
     if (typeof step !== "string") return step;
     if (step === "stage") {
-      if (!links.every((link) => awaitsCommit(link, job))) await stage(links, plan, report);
+      // Also with copies from an earlier command, since an empty store may have opened again.
+      if (!mayHaveCommitted || !links.every((link) => awaitsCommit(link, job))) await stage(links, plan, report);
       const verdict = await review(links, job, survey);
       if ("unsuited" in verdict) return verdict;
       if (!mayHaveCommitted) await recordDescent(plan, options).catch(warnOfLostLineage(options));
@@ -76,6 +77,8 @@ async function stage(links: readonly Link[], { recovery, job, shards }: InstallP
   };
   const feeds = readers.map((reader) => feedShard(inShard(links, reader.history.shard), reader, job, onAnswer));
   await Promise.all(feeds.map((feed) => feed.catch((error: unknown) => failed.abort(error))));
+  // A write has got into one shard, so the others must not go on refusing clients.
+  if (links.some(({ status }) => status.kind === "occupied")) await discard(links, job);
   // A member that is away is no reason to read the rest of the archive for faults.
   if (failed.signal.reason instanceof MemberError) throw failed.signal.reason;
   await checked(readers, async () => failed.signal.throwIfAborted());
@@ -88,10 +91,12 @@ async function review(links: readonly Link[], job: InstallJob, survey: InstallSu
     verdict = survey.review(agreedCopies(links));
     return verdict;
   } finally {
-    if (!verdict || "unsuited" in verdict)
-      await Promise.allSettled(links.map((link) => link.call("discard", { jobId: job.id })));
+    if (!verdict || "unsuited" in verdict) await discard(links, job);
   }
 }
+
+const discard = (links: readonly Link[], job: InstallJob) =>
+  Promise.allSettled(links.map((link) => link.call("discard", { jobId: job.id })));
 
 async function commit(links: readonly Link[], job: InstallJob): Promise<void> {
   const order = (link: Link) =>

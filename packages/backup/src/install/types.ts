@@ -39,14 +39,19 @@ export interface StageContext {
 
 export interface InstallerState {
   /**
-   * - `waiting`: it serves no clients, and has nothing that was acknowledged to one.
+   * - `waiting`: it has nothing that was acknowledged to a client. Unless `emptyStore` is set, it serves none.
    * - `starting`: it can't tell yet. The agent asks again.
    * - `installed`: it has committed this job, and its group serves that data.
-   * - `occupied`: it has other data, or serves. Its staged copy is deleted.
+   * - `occupied`: it has other data. Its staged copy is deleted.
    */
   readonly kind: "waiting" | "starting" | "installed" | "occupied";
   /** A phrase that follows the member's name, such as "has data". */
   readonly reason?: string | undefined;
+  /**
+   * The id of the running store, if it is `waiting` only because that is empty. It then refuses clients while
+   * `InstallReceiver.isHolding`. A write may still get in, so its `commit` must do nothing after one.
+   */
+  readonly emptyStore?: string | undefined;
 }
 
 /** A member's part. */

@@ -6,6 +6,9 @@
  *   state, log      are replaced by those in `installed`, before they are opened.
  *
  * The Lease goes on naming the lost data until all members have got that far. They then found a group with a new id.
+ *
+ * An empty store that serves is replaced in the same way. Its members take the second step only once they have stopped,
+ * and are still empty. So one that has acknowledged a write never does, and without it the others found nothing.
  */
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -24,6 +27,7 @@ import type { CopyFacts } from "../archive/install/review.ts";
 import { KvStoreError } from "../errors.ts";
 import type { InstallOffer } from "../server/backend.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
+import { METADATA_KINDS, versionOf } from "../store/metadata.ts";
 import type { Store } from "../store/store.ts";
 import { STATE_FOLDER } from "./member-data.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
@@ -59,7 +63,14 @@ export async function openInstaller(options: ReplicaOptions, member: Member) {
   const [dir, address] = [join(settings.dataDir, "install"), { host, port: settings.installPort }];
   const receiver = await InstallReceiver.open({ id, dir, address, secrets: proof.secrets, installer });
   return {
-    stop: () => receiver.stop(),
+    get isHolding() {
+      return receiver.isHolding;
+    },
+    /** Call this after the server and the log have stopped, while the store is open. */
+    async stop(): Promise<void> {
+      await receiver.stop();
+      await installer.onStopped?.();
+    },
     async offer(): Promise<InstallOffer> {
       const { state } = receiver;
       const record = member.store.isRestoring ? undefined : member.store.ownership.record;
@@ -70,14 +81,26 @@ export async function openInstaller(options: ReplicaOptions, member: Member) {
   };
 }
 
+/** Loaded scripts don't count: clients send them again. */
+const isEmpty = (store: Store): boolean =>
+  !store.isRestoring &&
+  store.count().size === 0 &&
+  !store.isImporting &&
+  !store.staged &&
+  METADATA_KINDS.every((kind) => kind === "scripts" || !versionOf(store.ownership.space.parts, kind));
+
 class MemberInstaller implements Installer {
+  onStopped: (() => Promise<void>) | undefined;
   readonly #options: ReplicaOptions;
   readonly #member: Member;
+  /** An earlier process may have acknowledged the entries up to here. */
+  readonly #indexAtStart: number;
   #isRestarting = false;
 
   constructor(options: ReplicaOptions, member: Member) {
     this.#options = options;
     this.#member = member;
+    this.#indexAtStart = member.log.status().last.index;
   }
 
   /** All that may have data of this shard. */
@@ -94,9 +117,19 @@ class MemberInstaller implements Installer {
     const isInstalled = job !== undefined && log.dataId === this.#dataIdOf(job);
     const isNew = this.#options.firstLoad?.isAwaited && !store.isRestoring && store.count().size === 0;
     if (isNew && !isInstalled && log.dataId !== undefined) return { kind: "waiting" };
+    // While the others restart on their copies, it may drop out of the in-sync set.
+    const isRunning = log.dataId === this.#named.dataId && (!lostData || job !== undefined);
+    if (isRunning && !isInstalled && !this.#options.restoreGate?.isClosed && isEmpty(store)) return this.#emptyState();
     if (lostData) return { kind: "occupied", reason: "has old data" };
     if (log.dataId === undefined || (isInstalled && !primary)) return { kind: "starting", reason: "knows no primary" };
     return { kind: isInstalled ? "installed" : "occupied", reason: "is part of a running store" };
+  }
+
+  #emptyState(): InstallerState {
+    const { log, store } = this.#member;
+    if (store.applied().index < Math.min(this.#indexAtStart, log.status().last.index))
+      return { kind: "starting", reason: "has not replayed its log" };
+    return { kind: "waiting", emptyStore: store.ownership.record?.storeId ?? log.dataId };
   }
 
   async freeBytes(): Promise<number> {
@@ -116,16 +149,22 @@ class MemberInstaller implements Installer {
   async commit({ job, dir, copy, members }: CommitOrder): Promise<void> {
     const { id, settings } = this.#options;
     const [dataId, replaces] = [this.#dataIdOf(job), this.#named?.dataId];
-    if (this.#member.log.dataId === dataId || replaces === undefined) return;
+    const { log, store, restart } = this.#member;
+    // Once the group is founded, a disk from before its commit copies from the primary.
+    if (log.dataId === dataId || replaces === dataId || replaces === undefined) return;
+    const isServing = this.state(job).emptyStore !== undefined;
     const stranger = this.peers.find((peer) => !members.includes(peer));
     if (stranger) throw new KvStoreError("refused", `${stranger} has no part in the restore, and may have data`);
     const { position: at } = copy.details as CopyFacts;
     await remove(join(dir, LOG_FOLDER));
     await beginLog({ dir: join(dir, LOG_FOLDER), id, at, group: { dataId, members, replaces } });
     this.#isRestarting = true;
-    await renameDurably(dir, join(settings.dataDir, INSTALLED_FOLDER)).finally(() =>
-      this.#member.restart("to serve the backup that it has installed"),
-    );
+    this.onStopped = async () => {
+      // The count may lack what is only in memory.
+      await store.flush();
+      if (!isServing || isEmpty(store)) await renameDurably(dir, join(settings.dataDir, INSTALLED_FOLDER));
+    };
+    restart("to serve the backup that it has installed");
   }
 
   get #named() {

@@ -34,7 +34,7 @@ export interface Backend {
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes"> & Partial<Pick<DiskGuard, "room">>;
   /** Absent if this member can't install a backup itself. */
-  readonly installer?: { offer(): Promise<InstallOffer> } | undefined;
+  readonly installer?: { readonly isHolding: boolean; offer(): Promise<InstallOffer> } | undefined;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
   /** Whether this new store still waits for its backup; see first-load.ts. */

@@ -82,10 +82,10 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
   const moved =
     command.kind === "session" && MEMBER_COMMANDS.has(command.name) && onMemberCommand(session, command.name);
   if (moved) return moved;
-  const { firstLoad, restoreGate } = session.server.backend;
+  const { firstLoad, restoreGate, installer } = session.server.backend;
   const loading =
     checkFirstLoad(firstLoad?.isAwaited === true, session.name, command, args) ??
-    checkRestoreGate(restoreGate?.isClosed === true, command, args);
+    checkRestoreGate(restoreGate?.isClosed === true || installer?.isHolding === true, command, args);
   if (loading) return loading;
   const importing = session.server.backend.store.isImporting && checkDuringImport(session, command, args);
   if (importing) return importing;

@@ -15,7 +15,7 @@ export const RESTORE_ANNOTATION = "coracle.dev/awaits-restore";
 /** A restore deletes this key to find the primary. It is never set. */
 export const PROBE_KEY = "kvstore:restore:probe";
 
-const LOADING = new ReplyError("LOADING this store has lost its data, and waits for its restore; see coracle status");
+const LOADING = new ReplyError("LOADING this store has no data, and waits for its restore; see coracle status");
 /** A restore counts and saves what it replaces, and the backup agent goes on. */
 const ALLOWED = ["replacement", "dbsize", "snapshot", "archive"];
 

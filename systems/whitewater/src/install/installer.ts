@@ -8,6 +8,7 @@ import type {
   StageContext,
   StagedCopy,
 } from "@coracle/backup/member";
+import { ROOT } from "../accounts/records.ts";
 import { memoryLimits, storeOptionsOf } from "../kv/memory.ts";
 import type { Room } from "../kv/restore-room.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
@@ -47,9 +48,17 @@ export class MemberInstaller implements Installer {
     // With a loss, these are old disks from after that job.
     if (!isEmpty && (!hasInstalled || hasLostData())) return { kind: "occupied", reason: "has data" };
     if (raft.status().isRecovering) return { kind: "starting", reason: "has not caught up with a leader" };
-    if (reason === undefined) return { kind: "occupied", reason: "serves clients" };
+    if (reason === undefined) return this.#emptyState();
     if (isEmpty && (hasLostData() || awaitsBackup())) return { kind: "waiting" };
     return { kind: "starting", reason: `does not serve yet: ${reason}` };
+  }
+
+  /** The log refuses the copy after a write of a key. Leases stay, and root may be that of ROOT_PASSWORD_FILE. */
+  #emptyState(): InstallerState {
+    const { raft, store } = this.#parts;
+    const { users, roles } = store.accounts;
+    if ([...users.keys(), ...roles.keys()].some((name) => name !== ROOT)) return { kind: "occupied", reason: "has users" };
+    return { kind: "waiting", emptyStore: raft.status().clusterId };
   }
 
   async freeBytes(): Promise<number> {

@@ -17,6 +17,8 @@ export interface ClientGateOptions {
   readonly settings: Pick<ServerSettings, "startFromBackup" | "rootPasswordFile" | "bcryptCost">;
   /** Why the store is older than its witness says, or may be. */
   readonly missingData: () => string | undefined;
+  /** Whether this empty store is installing a backup. It stays ready meanwhile. */
+  readonly isInstalling?: () => boolean;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
@@ -46,7 +48,7 @@ export function gateClients(auth: Auth, options: ClientGateOptions): ClientGate 
   if (file) void keepRootPassword({ file, auth, store, bcryptCost, mayChange, logger }, signal);
 
   const checkOpen = (): void => {
-    const reason = whyClosed();
+    const reason = options.isInstalling?.() ? "this empty store waits for its restore" : whyClosed();
     if (reason !== undefined) throw refuse("not-open", {}, reason);
   };
   return {

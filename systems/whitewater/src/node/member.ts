@@ -155,6 +155,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     raft,
     settings,
     missingData,
+    isInstalling: (): boolean => installReceiver.isHolding,
     logger,
     signal: stopped.signal,
   });

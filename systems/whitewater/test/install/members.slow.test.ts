@@ -65,6 +65,25 @@ describe.runIf(program("openssl"))("members without data", { timeout: 240_000 },
     }
   });
 
+  it("install it into a new store that serves, and refuse clients from its first byte until then", async () => {
+    await using fresh = await cluster("fresh", 3);
+    const { system, ask } = fresh;
+    const put = () => ask({ method: "PUT", path: "/v1/kv/order", body: "paid" });
+    const command = new AbortController();
+    const review = () => {
+      command.abort(new Error("killed"));
+      return { summary: "" };
+    };
+    const survey = async (...args) => ({ ...(await system.install.survey(...args)), review });
+    const killed = { ...system, install: { ...system.install, survey } };
+    await expect(installBackup(killed, { ...options, signal: command.signal })).rejects.toThrow("killed");
+    await expect(put()).rejects.toThrow("waits for its restore");
+    const writing = eventually(put, undefined, 200_000);
+    expect(await installBackup(system, options)).toMatchObject({ outcome: "installed" });
+    await writing;
+    expect((await ask({ path: "/v1/kv/?prefix" })).kvs.map(({ key }) => key)).toEqual(["a", "b", "c", "order"]);
+  });
+
   it("are sent nothing that exceeds their quota, and a dry run says so too", async () => {
     await using small = await cluster("small", 1, { START_FROM_BACKUP: "true", QUOTA_MIB: "1" });
     for (const isDryRun of [true, false])
