@@ -1,9 +1,9 @@
 /**
  * Fills whitewater to its quota, and restores its own snapshot over it. Reports the members' peak memory.
  *
- *     npm run bench -- whitewater-restore [--quota-mib 512] [--bytes 1024] [--members 3] [--restores 2]
+ *     npm run bench -- whitewater-restore [--quota-mib 512] [--limit-mib 2048] [--bytes 1024] [--members 3] [--restores 2]
  *
- * The memory limit is four times the quota, as in the manifests. The members keep their log for a backup agent that has
+ * Quota and memory limit default to those of the manifests. The members keep their log for a backup agent that has
  * fallen behind, which is the worst case. `BASELINE=FOLDER` measures the whitewater of another checkout instead.
  */
 import { execFile } from "node:child_process";
@@ -21,15 +21,14 @@ import { benchmark, fixed, type Row, table } from "./harness/report.ts";
 import { bytesField, Caller, putOf } from "./whitewater/load.ts";
 import { programOf } from "./whitewater/servers.ts";
 
-const options = parseOptions({ "quota-mib": 512, bytes: 1024, members: 3, restores: 2 });
-const { "quota-mib": quotaMib, bytes, members, restores } = options;
+const options = parseOptions({ "quota-mib": 512, "limit-mib": 2048, bytes: 1024, members: 3, restores: 2 });
+const { "quota-mib": quotaMib, "limit-mib": limitMib, bytes, members, restores } = options;
 const HEAD = ["", "peak RSS MiB", "for each byte", "of the limit", "members' CPU s"];
 const MIB = 2 ** 20;
 const KEY_BYTES = 30;
 /** What the quota counts for a revision, besides its key and its value. */
 const REVISION_BYTES = 64;
 
-const limitMib = 4 * quotaMib;
 const keys = Math.floor((0.99 * quotaMib * MIB) / (KEY_BYTES + bytes + REVISION_BYTES));
 const program = programOf(resolve(process.env.BASELINE ?? root));
 

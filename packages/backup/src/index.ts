@@ -22,7 +22,7 @@ export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./p
 export { JSON_LINES_VARIABLE, parsePodLine, progressLine, readReport, wantsJsonLines } from "./pods/lines.ts";
 export { olderKeptIn, olderReplacedIn } from "./pods/older-lines.ts";
 export { copyOutput, readOutput, runWithProgress } from "./pods/output.ts";
-export { requireRoom } from "./pods/room.ts";
+export { requireRoom, requireRoomOfStopped } from "./pods/room.ts";
 export { linkAside, moveAside, removeFolder, unlinkAside } from "./pods/set-aside.ts";
 export { removeObject, withPod } from "./pods/temporary-pod.ts";
 export { claimOf, volumePodOf } from "./pods/volume-pod.ts";

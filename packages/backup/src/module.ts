@@ -67,6 +67,8 @@ export interface RestoreOptions {
   readonly isForced?: boolean;
   /** The present data could not be saved, so the module should keep it on its volumes. */
   readonly isUnsaved?: boolean;
+  /** `findLosses` notes here which pods were down, and how many bytes they need. `restore` checks their volumes first. */
+  readonly uncheckedRoom?: Map<string, number>;
 }
 
 /** What a command is about to do. `pods` lose their volumes; without it, the whole system does, with its Secrets. */

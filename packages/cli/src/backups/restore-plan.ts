@@ -80,7 +80,7 @@ async function planLocal(inputs: RestoreInputs): Promise<RestorePlan> {
 async function planFolder(inputs: RestoreInputs, folder: string, origin: Selection = {}): Promise<RestorePlan> {
   const { deployment, step, only, selection, isForced } = inputs;
   const module = (await backupModuleOf(deployment.system)) as BackupModule;
-  const options = { folder, only, shard: selection.shard, isForced };
+  const options = { folder, only, shard: selection.shard, isForced, uncheckedRoom: new Map<string, number>() };
   return {
     name: folder,
     findings: [],

@@ -22,7 +22,7 @@ import {
 } from "./members.ts";
 import { hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
 
-const DATA_MOUNT = "/app/data";
+export const DATA_MOUNT = "/app/data";
 
 export async function findLosses(context: BackupContext, action: DestructiveAction): Promise<readonly Loss[]> {
   if (action.kind === "restore") return lossesOfRestore(context, action);
@@ -46,7 +46,7 @@ async function lossesOfRestore(context: BackupContext, options: RestoreOptions):
   // A pruned node prunes while it restores, so it needs less.
   const unpruned = members.filter(({ name }) => chains.find((chain) => chain.name === name)?.hasAllBlocks !== false);
   const volumes = unpruned.map(({ name }) => ({ pod: { name, container: CONTAINER }, dir: DATA_MOUNT }));
-  await requireRoom(context, volumes, checked.diskBytes);
+  await requireRoom(context, volumes, checked.diskBytes, options);
   if (!best) return [{ kind: "data", text: `No node answers. Any blocks after the backup's ${tip.height} are lost.` }];
   if (best.height === 0 || best.hash === tip.hash) return [];
   const hash = await rpcIn(context, best.name, "getblockhash", String(tip.height)).catch(() => undefined);

@@ -11,6 +11,7 @@ import {
   type BackupResult,
   olderKeptIn,
   type RestoreOptions,
+  requireRoomOfStopped,
   resumeWorkload,
   runWithProgress,
   waitFor,
@@ -39,6 +40,7 @@ import {
   withAllClaims,
   withVolumePod,
 } from "./members.ts";
+import { DATA_MOUNT } from "./losses.ts";
 import { keepPassphrases } from "./passphrases.ts";
 
 export interface Restored extends Partial<ChainTip>, BackupResult {
@@ -48,8 +50,9 @@ export interface Restored extends Partial<ChainTip>, BackupResult {
 /** With `only`, or from a folder of saved keys, it restores wallets and leaves the chain alone. */
 export async function restore(
   context: BackupContext,
-  { folder, only, isUnsaved = false }: RestoreOptions,
+  options: RestoreOptions,
 ): Promise<Restored> {
+  const { folder, only, isUnsaved = false } = options;
   const backup = await readBackup(folder, only);
   const { tip } = backup;
   const before = await findMembers(context);
@@ -65,6 +68,7 @@ export async function restore(
     // An autoscaler may have added members until they were stopped.
     const members = await findMembers(context);
     const found = targetsOf(backup, members);
+    for (const member of found) await checkRoom(context, member, options);
     await onAllVolumes(context, found, async (member, pod) => {
       notes.push(...(await addWallets(context, pod, member, importFor(member, backup, members))));
       if (!tip) return;
@@ -84,6 +88,11 @@ export async function restore(
     text: [`Restored on ${nodes.join(", ")}: ${restored}.`, ...notes.sort()].join("\n"),
   };
 }
+
+const checkRoom = (context: BackupContext, member: Member, options: RestoreOptions): Promise<void> =>
+  requireRoomOfStopped(context, options, { pod: { name: member.name, container: CONTAINER }, dir: DATA_MOUNT }, async (use) =>
+    withVolumePod(context, await withAllClaims(context, member), use),
+  );
 
 function explain(cause: unknown, staysStopped: boolean): BlockchainError {
   const outcome = staysStopped

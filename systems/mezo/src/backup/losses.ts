@@ -29,7 +29,8 @@ async function heightOf(context: BackupContext): Promise<number | undefined> {
   return heights.length > 0 ? Math.max(...heights) : undefined;
 }
 
-async function lossesOfRestore(context: BackupContext, { folder, only, shard }: RestoreOptions): Promise<Loss[]> {
+async function lossesOfRestore(context: BackupContext, options: RestoreOptions): Promise<Loss[]> {
+  const { folder, only, shard } = options;
   if (shard !== undefined) throw new MezoError("usage", "mezo has no shards.");
   const { configMaps } = await readSavedObjects(folder);
   const pods = (await selectedSets(context, only)).map((set) => `${nameOf(set)}-0`);
@@ -37,7 +38,7 @@ async function lossesOfRestore(context: BackupContext, { folder, only, shard }: 
   // A single validator keeps the genesis that is here.
   const saved = await checkChain(folder, only === undefined ? configMaps : [await genesisMap(context)]);
   const homes = pods.map((name) => ({ pod: { name, container: CONTAINER }, dir: `${HOME}/data` }));
-  await requireRoom(context, homes, saved.diskBytes);
+  await requireRoom(context, homes, saved.diskBytes, options);
   if (only !== undefined) return lossesOfPods(context, pods);
   const height = await heightOf(context);
   const sentences = [

@@ -19,6 +19,7 @@ import {
   linkAside,
   type RestoreOptions,
   readOutput,
+  requireRoomOfStopped,
   resumeWorkload,
   type StoppedRestore,
   unlinkAside,
@@ -65,8 +66,9 @@ const NO_RECORD = "The backup has no record of the chain's Ethereum. Check that 
 /** `only` names the pod of a single validator to restore, while the others continue. */
 export async function restore(
   context: BackupContext,
-  { folder, only, isUnsaved = false }: RestoreOptions,
+  options: RestoreOptions,
 ): Promise<Restored> {
+  const { folder, only, isUnsaved = false } = options;
   const objects = await readSavedObjects(folder);
   const sets = await selectedSets(context, only);
   // The current objects, to put back if the restore fails. Undefined for one validator, or if the ConfigMaps are lost.
@@ -85,6 +87,7 @@ export async function restore(
   };
   // Two processes with the same volume or the same key would break every guarantee of the chain.
   await whileStopped(context, stopped, async () => {
+    for (const set of sets) await checkRoom(context, set, options);
     if (only === undefined) {
       notes.push(...(await putObjects(context, objects)));
       await restartSidecars(context);
@@ -159,6 +162,17 @@ async function restartSidecars(context: BackupContext): Promise<void> {
 const podExists = async ({ kube, namespace }: BackupContext, name: string): Promise<boolean> =>
   (await kube.get(resources.pods, name, { namespace }).catch(ifFound)) !== undefined;
 
+async function withVolume<T>(context: BackupContext, set: StatefulSet, use: (pod: string) => Promise<T>): Promise<T> {
+  const { kube, namespace } = context;
+  await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);
+  return withPod(context, volumePodOf(set, ownName(context, RESTORE_POD_APP)), use);
+}
+
+function checkRoom(context: BackupContext, set: StatefulSet, options: RestoreOptions): Promise<void> {
+  const home = { pod: { name: `${nameOf(set)}-0`, container: CONTAINER }, dir: `${HOME}/data` };
+  return requireRoomOfStopped(context, options, home, (use) => withVolume(context, set, use));
+}
+
 /**
  * Restores the data with a temporary pod that mounts the validator's volume. Adds the validator to `changed` before the
  * command runs, because the command may succeed even if the connection breaks.
@@ -169,11 +183,8 @@ async function restoreVolume(
   { file, ethereum, isUnsaved, before }: VolumeRestore,
   changed: Set<StatefulSet>,
 ): Promise<RestoredVolume> {
-  const { kube, namespace } = context;
-  const restorer = volumePodOf(set, ownName(context, RESTORE_POD_APP));
-  const container = restorer.spec?.containers[0]?.name ?? "";
-  await kube.create(resources.persistentVolumeClaims, claimOf(set), { namespace }).catch(ignoreExisting);
-  return withPod(context, restorer, async (name) => {
+  const container = set.spec?.template.spec?.containers[0]?.name ?? "";
+  return withVolume(context, set, async (name) => {
     context.log(`restoring ${nameOf(set)}`);
     const command = ["mezod", "restore", "--home", HOME];
     const chain = { pod: { name, container }, dir: `${HOME}/data/evm` };

@@ -38,7 +38,7 @@ export async function findRestoreLosses(context: BackupContext, options: Restore
   requireWholeRollup(options);
   const checked = await openBackup(options.folder, context.log);
   const { height, records, diskBytes } = checked;
-  await requireRoom(context, [datadirIn(firstPodOf(context))], diskBytes);
+  await requireRoom(context, [datadirIn(firstPodOf(context))], diskBytes, options);
   const backup = {
     height,
     accounts: accountsIn(records).map((account) => toChecksumAddress(account)),

@@ -18,6 +18,7 @@ import {
   removeObject,
   replicasOf,
   resizeWorkload,
+  requireRoomOfStopped,
   resumeWorkload,
   runWithProgress,
   type StoppedRestore,
@@ -91,6 +92,7 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
     await context.kube.create(claims, claimOf(statefulSet), { namespace: context.namespace }).catch(ignoreExisting);
     const pod = restorePodOf(context, statefulSet, options, committedBatchOf(live, accountsIn(backup.records)[0]));
     const lastBlock = await withPod(context, pod, async (name) => {
+      await requireRoomOfStopped(context, options, datadirIn(firstPodOf(context)), (use) => use(name));
       if (needsCatchUp) await requireCatchUp(context, name);
       const kept = isUnsaved ? await linkAside(context, datadirIn(name)) : undefined;
       setAside.push(...(kept?.all ?? []).map((dir) => `${firstPodOf(context)}:${dir}`));

@@ -22,10 +22,16 @@ export interface MemberRoom {
   readonly name: string;
   /** Missing if it does not answer, or runs an earlier version. */
   readonly room?: Room | undefined;
+  readonly isSilent?: boolean | undefined;
 }
 
 const MIB = 1024 * 1024;
 const MEMORY_STEP_BYTES = 64 * MIB;
+/** Resident memory of a member without keys. Unlike the shares of `memoryLimits`, it does not shrink with the limit. */
+const PROCESS_BYTES = 96 * MIB;
+/** Each byte of a backup is copied a few times on its way, and the collector lets this much of that pile up. */
+const GARBAGE_COPIES = 4;
+const MAX_GARBAGE_BYTES = 128 * MIB;
 
 const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
 const totalOf = ({ heapBytes, bufferBytes }: Footprint): number => heapBytes + bufferBytes;
@@ -49,10 +55,14 @@ export const diskShortfallBytes = (room: Room, backup: ContentSize): number =>
 /** The backup must fit by itself, and beside the present keys while the rest of it is deferred. */
 function fitsMemory(memory: Memory, present: ContentSize, backup: ContentSize): boolean {
   const limits = memoryLimits(memory);
-  const loadedBytes = Math.max(0, stagingLimit(limits).totalBytes - totalOf(present));
+  const loadedBytes = Math.min(totalOf(backup), Math.max(0, stagingLimit(limits).totalBytes - totalOf(present)));
   const deferredShare = loadedBytes >= totalOf(backup) ? 0 : 1 - loadedBytes / totalOf(backup);
   const bufferBytes = present.bufferBytes + loadedBytes + deferredShare * encodedBytes(backup);
-  return shareOf(backup, limits.store) <= 1 && shareOf({ ...present, bufferBytes }, limits.peak) <= 1;
+  const peak = { ...present, bufferBytes };
+  const logBytes = Math.min(encodedBytes(backup), limits.log.catchUpBytes ?? Infinity);
+  const garbageBytes = Math.min(GARBAGE_COPIES * totalOf(backup), MAX_GARBAGE_BYTES);
+  const residentBytes = PROCESS_BYTES + totalOf(peak) + logBytes + garbageBytes;
+  return shareOf(backup, limits.store) <= 1 && shareOf(peak, limits.peak) <= 1 && residentBytes <= memory.totalBytes;
 }
 
 /** What the member needs and lacks besides disk space, each as a phrase. */
@@ -72,12 +82,21 @@ function lacking(room: Room, backup: ContentSize): string[] {
   return [...lackingLimits(room, backup), ...(shortfall > 0 ? [disk] : [])];
 }
 
-/** Throws WhitewaterError `no-space` if a member lacks room. Returns a warning if some could not be checked. */
-export function checkRoom(members: readonly MemberRoom[], backup: ContentSize): string | undefined {
+/**
+ * Throws WhitewaterError `no-space` if a member lacks room, and unless `isForced`, `refused` if one is silent: it gets the
+ * data when it returns. Returns a warning if some were not checked, since members before 0.4.0 can't tell their room.
+ */
+export function checkRoom(members: readonly MemberRoom[], backup: ContentSize, isForced = false): string | undefined {
   const lines = members.flatMap(({ name, room }) =>
     (room ? lacking(room, backup) : []).map((need) => `${name} needs ${need}.`),
   );
   if (lines.length > 0) throw new WhitewaterError("no-space", ["The backup does not fit.", ...lines].join("\n"));
+  const silent = members.filter(({ isSilent }) => isSilent).map(({ name }) => name);
+  if (silent.length > 0 && !isForced)
+    throw new WhitewaterError(
+      "refused",
+      `The room of ${silent.join(", ")} can't be checked: no answer. To go on anyway, run coracle restore or whitewater snapshot restore with --force.`,
+    );
   const unchecked = members.filter(({ room }) => !room).map(({ name }) => name);
   if (unchecked.length === 0 && members.length > 0) return undefined;
   return `The room of ${unchecked.join(", ") || "the members"} was not checked: no answer, or an earlier version.`;

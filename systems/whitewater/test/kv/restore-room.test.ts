@@ -52,7 +52,20 @@ it("a refusal names the lowest memory limit that is enough", () => {
   expect([lacks(named - 64).length, lacks(named).length]).toEqual([1, 0]);
 });
 
-it("a member that has not answered is named as not checked", () => {
+it("a small memory limit must also hold the process itself", () => {
+  // As in the benchmark with a quota of 64 MiB, where a member has taken 336 MiB.
+  const present = Object.fromEntries(Object.entries(fullStore(1024)).map(([name, amount]) => [name, amount / 8]));
+  const lacks = (mib) => lackingLimits({ ...manifests, present, memory: memoryOf(mib) }, present).length;
+  expect([256, 336, 512].map(lacks)).toEqual([1, 1, 0]);
+});
+
+it("a member that does not answer stops a restore, unless that is forced", () => {
+  const members = [{ name: "w-1", isSilent: true }];
+  expect(() => checkRoom(members, fullStore(0))).toThrow(/w-1 can't be checked.*--force/);
+  expect(checkRoom(members, fullStore(0), true)).toMatch("w-1 was not checked");
+});
+
+it("a member of an earlier version is named as not checked", () => {
   expect(checkRoom([{ name: "w-1" }], fullStore(0))).toMatch("w-1 was not checked");
 });
 
