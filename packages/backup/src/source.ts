@@ -22,6 +22,8 @@ export interface LogEvent {
   readonly timeMs: number;
   /** Such as "FLUSHALL" or "12,000 keys deleted". It must not contain keys or values. */
   readonly text: string;
+  /** If set, it also enters the store's lineage, for a command that does not live to record that. */
+  readonly isRestore?: boolean;
 }
 
 export interface LogBatch {

@@ -5,6 +5,7 @@ import {
   eventsKey,
   HAS_DATA,
   mergedFolder,
+  recordKey,
   type Span,
   segmentName,
   spanFolder,
@@ -97,13 +98,14 @@ export class LogWriter {
         const events = part.events
           .slice(0, MAX_EVENTS)
           .map((event) => ({ ...event, timeMs: Math.max(Math.floor(event.timeMs), previous.tip.untilMs + 1) }));
-        const recordKey = eventsKey(root, span, name);
+        const listKey = eventsKey(root, span, name);
         this.#pending.push({
-          key: recordKey,
-          bytes: encodeRecord(recordKey, { shard, timeline: span.timeline, events }),
+          key: listKey,
+          bytes: encodeRecord(listKey, { shard, timeline: span.timeline, events }),
         });
       }
       this.#pending.push({ key, bytes, branch });
+      for (const event of part.events) if (event.isRestore) this.#recordRestore(event.timeMs);
       previous = branch;
       const merged = this.#merger.add(name, body);
       if (!merged) continue;
@@ -111,6 +113,13 @@ export class LogWriter {
       this.#pending.push({ key: mergedKey, bytes: await encodeSegment(mergedKey, merged.body, recipients) });
     }
     await this.#storePending();
+  }
+
+  /** Dated before the log's end, or a later fork on old disks would inherit it. */
+  #recordRestore(timeMs: number): void {
+    const { root, shard, runtime } = this.#context;
+    const key = recordKey(root, "restored", { atMs: Math.floor(timeMs) - 1, id: runtime.newId() });
+    this.#pending.push({ key, bytes: encodeRecord(key, { reason: "restore", untilMs: 0, shard }) });
   }
 
   async #readAfter({ epoch, index }: Position, timeMs: number | undefined): Promise<LogBatch> {

@@ -12,12 +12,26 @@ export interface Ancestor {
 
 /** Between the members' clock and the agent's. */
 const SKEW_MS = 5000;
+/** A command records its restore within this time, or gives up. */
+const RECORDED_WITHIN_MS = 300_000;
 
 export const placeOf = ({ owners }: Catalogue): Location | undefined => owners.at(-1)?.location;
 export const claimedAtMs = ({ owners }: Catalogue): number => owners.at(-1)?.atMs ?? 0;
 export const firstSeenMs = ({ bases }: Catalogue): number => bases[0]?.facts.timeMs ?? Infinity;
 export const lastRestore = ({ parents }: Catalogue): Parent | undefined =>
   parents.findLast(({ reason }) => reason === "restore");
+
+/** Adds the restores that only the log tells of. A fork's log may begin before the fork, with those of its parent. */
+export function withLoggedRestores(
+  recorded: readonly Parent[],
+  logged: readonly Parent[],
+  [firstOwner]: Catalogue["owners"],
+): Parent[] {
+  const isRecorded = (timeMs: number): boolean =>
+    recorded.some(({ reason, atMs }) => reason === "restore" && atMs > timeMs - SKEW_MS && atMs < timeMs + RECORDED_WITHIN_MS);
+  const unrecorded = logged.filter(({ atMs }) => atMs > (firstOwner?.atMs ?? 0) && !isRecorded(atMs));
+  return [...recorded, ...unrecorded].sort((a, b) => a.atMs - b.atMs);
+}
 
 /** The last sign of life, whether or not that moment can be restored. */
 export function lastSeenMs(catalogue: Catalogue): number {

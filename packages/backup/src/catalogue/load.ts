@@ -29,6 +29,7 @@ import { decodeManifest, decodeOwner, decodeParent, MAX_RECORD_BYTES } from "../
 import type { Segment } from "../format/segment.ts";
 import { collect, prefetch } from "../prefetch.ts";
 import { branchesOf, openSpans, tipOf } from "./branches.ts";
+import { withLoggedRestores } from "./lineage.ts";
 import type { Base, Catalogue, UnreadableBase } from "./types.ts";
 
 export interface Access {
@@ -73,6 +74,9 @@ export async function loadCatalogue(access: Access, system: string, store: strin
     named(".base", parseBaseName),
     named(".lost", parseBaseName),
   );
+  const records = <T>(kind: Parameters<typeof recordKey>[1], decode: (key: string, bytes: Buffer) => T) =>
+    loadRecords(access, named(`.${kind}`, parseRecordName), (name) => recordKey(root, kind, name), decode);
+  const owners = await records("owner", decodeOwner);
   const spans = named(".span", parseSpan);
   const loadTip = async (span: Span) => [span, tipOf(span, (await listSegments(access, root, span)).at(-1))] as const;
   return {
@@ -88,18 +92,8 @@ export async function loadCatalogue(access: Access, system: string, store: strin
     shardSets: named(".shards", parseShardSet),
     gaps: named(".gap", parseGap).sort((a, b) => a.timeMs - b.timeMs),
     holes: named(".hole", parseHole),
-    owners: await loadRecords(
-      access,
-      named(".owner", parseRecordName),
-      (name) => recordKey(root, "owner", name),
-      decodeOwner,
-    ),
-    parents: await loadRecords(
-      access,
-      named(".parent", parseRecordName),
-      (name) => recordKey(root, "parent", name),
-      decodeParent,
-    ),
+    owners,
+    parents: withLoggedRestores(await records("parent", decodeParent), await records("restored", decodeParent), owners),
     trials: named(".trial", parseTrial),
   };
 }

@@ -139,7 +139,7 @@ export const lostKey = (root: string, base: BaseName): string => `${catalogueFol
 export const trialKey = (root: string, { atMs, outcome }: Trial): string =>
   `${catalogueFolder(root)}${time(atMs)}.${outcome}.trial`;
 
-export const recordKey = (root: string, kind: "owner" | "parent", { atMs, id }: RecordName): string =>
+export const recordKey = (root: string, kind: "owner" | "parent" | "restored", { atMs, id }: RecordName): string =>
   `${catalogueFolder(root)}${time(atMs)}.${id}.${kind}`;
 
 /** A fork is named after the id on the members' disks, which it shares with the store that it has left. */

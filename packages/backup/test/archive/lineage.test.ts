@@ -51,6 +51,18 @@ function install(world: World, store: ToyStore, { location = HOME, hasLog = true
 
 const newStore = (world: World, id: string) => Object.assign(new ToyStore(world.now), { id });
 
+test("the agent records a restore whose command was killed, and a command's own record takes its place", async () => {
+  const world = new World();
+  const { write, name, recordRestore } = install(world, world.store);
+  const parents = async () => (await listBackups("toy", { destination: world.destination })).stores[0].parents;
+  const timeMs = await write("ab");
+  world.store.write("RESTORE");
+  await write("cd");
+  expect(await parents()).toMatchObject([{ reason: "restore", untilMs: 0 }]);
+  await recordRestore(name(), timeMs);
+  expect(await parents()).toMatchObject([{ reason: "restore", untilMs: timeMs }]);
+});
+
 describe.each([true, false])("with a log: %s", (hasLog) => {
   test("a clone elsewhere archives apart, touches nothing of the original, and both report the other", async () => {
     const world = new World();

@@ -105,6 +105,8 @@ export class ToyStore {
       const entries = log.slice(after.index, after.index + 3);
       const flushes = entries.filter(({ data }) => data.toString() === "FLUSHALL");
       const events = flushes.map(({ index, timeMs }) => ({ index, timeMs, text: "FLUSHALL" }));
+      for (const { index, timeMs, data } of entries)
+        if (data.toString() === "RESTORE") events.push({ index, timeMs, text: "restore", isRestore: true });
       return { entries, events, completeAtMs: after.index + entries.length === log.length ? this.#now() : undefined };
     };
     if (hasLogEnd) source.logEnd = async (number) => endOf((await reach("logEnd", number)).log);

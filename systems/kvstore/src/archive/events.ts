@@ -60,7 +60,7 @@ export class EventFinder {
   #named({ index, timeMs }: LogEntry, operations: readonly DecodedOperation[]): readonly LogEvent[] {
     const text = [...new Set(operations.flatMap((operation) => nameOf(operation) ?? []))].join(", ");
     if (text === "" || (text === this.#lastNamed?.text && timeMs - this.#lastNamed.timeMs < BUCKET_MS)) return [];
-    this.#lastNamed = { index, timeMs, text };
+    this.#lastNamed = { index, timeMs, text, ...(text === "restore" && { isRestore: true }) };
     return [this.#lastNamed];
   }
 
