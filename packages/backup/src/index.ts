@@ -39,7 +39,7 @@ export {
   type Workload,
   workloadOf,
 } from "./pods/workloads.ts";
-export { Progress, type StepSize } from "./progress.ts";
+export { counted, Progress, type StepSize } from "./progress.ts";
 export { removeAtExit } from "./remove-at-exit.ts";
 export { saveFolder } from "./save-folder.ts";
 export { formatBytes } from "./units.ts";

@@ -15,6 +15,17 @@ export function countBytes(report: (sum: string) => void): (sizeBytes: number) =
   };
 }
 
+/** Passes the chunks on, and reports the length of each. */
+export async function* counted<Chunk extends Uint8Array = Buffer>(
+  chunks: AsyncIterable<Chunk>,
+  onChunk: ((sizeBytes: number) => void) | undefined,
+): AsyncGenerator<Chunk> {
+  for await (const chunk of chunks) {
+    onChunk?.(chunk.length);
+    yield chunk;
+  }
+}
+
 /** How much work a step has. */
 export interface StepSize {
   readonly total: number;

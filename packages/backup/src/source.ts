@@ -202,6 +202,8 @@ export interface FirstLoad {
 export interface StagedCopy {
   /** The same on all members of a shard. */
   readonly digest: string;
+  /** About what a base backup of it takes. */
+  readonly sizeBytes?: number;
   /** JSON, for `InstallSurvey.review` and `Installer.commit`. */
   readonly details?: unknown;
 }

@@ -38,5 +38,7 @@ it.each([
   ["EIO", async () => ({ code: 1, stderr: "EIO" })],
   ["the command ended with 0, and named no size", async () => ({ code: 0, stderr: "" })],
 ])("a ready pod that does not tell its room stops the restore: %s", async (reason, pipe) => {
-  await expect(requireRoom({ ...contextOf("True"), pipe }, folders, 1)).rejects.toThrow(`up can't be checked: ${reason}`);
+  await expect(requireRoom({ ...contextOf("True"), pipe }, folders, 1)).rejects.toThrow(
+    `up can't be checked: ${reason}`,
+  );
 });

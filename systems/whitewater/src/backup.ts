@@ -93,7 +93,12 @@ async function checkedFile({ folder, only, shard = 0 }: RestoreOptions) {
   return { file, hash: await checkFile(file) };
 }
 
-async function restoreThrough(context: BackupContext, pod: MemberPod, file: string, isForced = false): Promise<RestoreResult> {
+async function restoreThrough(
+  context: BackupContext,
+  pod: MemberPod,
+  file: string,
+  isForced = false,
+): Promise<RestoreResult> {
   const command = ["whitewater", "--json", "snapshot", "restore"];
   const help = await readOutput(context, pod, [...command, "--help"]);
   if (help.code !== 0)

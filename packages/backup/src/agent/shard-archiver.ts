@@ -58,6 +58,7 @@ export class ShardArchiver {
   #hasWrongTimes = false;
   #hasReadLog = false;
   #isTakingBase = false;
+  #baseBytes = 0;
 
   constructor(context: Context, catalogue: Catalogue, { isNew }: { readonly isNew: boolean }) {
     const { shard, runtime, source, intervalMs } = context;
@@ -114,6 +115,7 @@ export class ShardArchiver {
       restorableAtMs: this.#restorableAtMs ?? null,
       lastBaseAtMs: this.#lastBase?.timeMs ?? null,
       isTakingBase: this.#isTakingBase,
+      baseBytes: this.#baseBytes,
     };
   }
 
@@ -271,11 +273,15 @@ export class ShardArchiver {
   async #takeBase(): Promise<void> {
     const { shard, source, logger } = this.#context;
     const [writer, logBytes] = [this.#writer, this.#writer?.storedBytes ?? 0];
-    this.#isTakingBase = true;
+    [this.#isTakingBase, this.#baseBytes] = [true, 0];
+    const onUploaded = (sizeBytes: number): void => {
+      this.#baseBytes += sizeBytes;
+      this.#context.onUploaded(sizeBytes);
+    };
     const previous = this.#isRestored ? undefined : this.#lastBase;
     // The other steps are short, so they fail at once, which the status shows, and are repeated whole.
     const destination = retrying(this.#context.destination, (reason) => logger.warn("a request failed", { reason }));
-    const base = await writeBase({ ...this.#context, destination }, this.#timeline, { previous })
+    const base = await writeBase({ ...this.#context, destination, onUploaded }, this.#timeline, { previous })
       .catch((error: unknown) => {
         // With a log, a copy may only have met a failover. Reading the log tells.
         if (!isDiverged(error) || source.readLog) throw error;

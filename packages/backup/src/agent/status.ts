@@ -19,6 +19,8 @@ export interface ShardStatus {
   readonly restorableAtMs: number | null;
   readonly lastBaseAtMs: number | null;
   readonly isTakingBase: boolean;
+  /** How much it has uploaded of that base backup, or else of its last one. Absent before 0.4.0. */
+  readonly baseBytes?: number;
 }
 
 /** The answer to `GET /backups`. Times are milliseconds since 1970. */

@@ -28,7 +28,9 @@ export function withLoggedRestores(
   [firstOwner]: Catalogue["owners"],
 ): Parent[] {
   const isRecorded = (timeMs: number): boolean =>
-    recorded.some(({ reason, atMs }) => reason === "restore" && atMs > timeMs - SKEW_MS && atMs < timeMs + RECORDED_WITHIN_MS);
+    recorded.some(
+      ({ reason, atMs }) => reason === "restore" && atMs > timeMs - SKEW_MS && atMs < timeMs + RECORDED_WITHIN_MS,
+    );
   const unrecorded = logged.filter(({ atMs }) => atMs > (firstOwner?.atMs ?? 0) && !isRecorded(atMs));
   return [...recorded, ...unrecorded].sort((a, b) => a.atMs - b.atMs);
 }

@@ -87,6 +87,12 @@ export function agreedCopies(members: readonly Member[]): StagedCopy[] {
   });
 }
 
+/** Of one copy of each shard. */
+export const stagedBytesOf = (members: readonly Member[]): number =>
+  shardsOf(members)
+    .map((shard) => Math.max(...inShard(members, shard).map(({ status }) => status.staged?.copy.sizeBytes ?? 0)))
+    .reduce((sum, sizeBytes) => sum + sizeBytes, 0);
+
 export interface ShardSize {
   readonly shard: number;
   /** On a member's disk. */

@@ -1,7 +1,7 @@
 /** Restores a store whose members have no data, without its log and without scratch space. See types.ts. */
 import { retrying } from "../destination/retries.ts";
 import { MemberError } from "../errors.ts";
-import { Progress } from "../progress.ts";
+import { counted, Progress } from "../progress.ts";
 import { checked, type FetchResult, resultOf, withOlderRoutes } from "../recovery/fetch.ts";
 import type { BackupSystem, InstallSystem, ShardHistory, Unsuited } from "../source.ts";
 import { formatBytes, formatTime } from "../units.ts";
@@ -17,6 +17,8 @@ export interface InstallResult extends FetchResult {
   readonly outcome: "planned" | "installed" | "repeated";
   /** The id on the members' disks afterwards. */
   readonly newStore: string;
+  /** With `installed`: about what the new base backups will take. */
+  readonly installedBytes?: number;
 }
 
 /** Checks the members, their room and the key, but reads no data. */
@@ -44,7 +46,8 @@ export async function installBackup(system: BackupSystem, options: InstallOption
     if (unsuited) return unsuited;
     if (options.isDryRun) return describe(plan, "planned");
     const outcome = await runPlan(install, plan, { ...options, signal });
-    return "unsuited" in outcome ? outcome : describe(plan, "installed", outcome.summary);
+    if ("unsuited" in outcome) return outcome;
+    return { ...describe(plan, "installed", outcome.summary), installedBytes: outcome.sizeBytes };
   });
 }
 
@@ -70,14 +73,9 @@ const readToEnd: NonNullable<InstallSystem["rehearse"]> = async (_context, histo
   return undefined;
 };
 
-const counted = (history: ShardHistory, progress: Progress): ShardHistory => ({
+const withProgress = (history: ShardHistory, progress: Progress): ShardHistory => ({
   ...history,
-  async *read(name) {
-    for await (const chunk of history.read(name)) {
-      progress.add(chunk.length);
-      yield chunk;
-    }
-  },
+  read: (name) => counted(history.read(name), (sizeBytes) => progress.add(sizeBytes)),
   async *entries() {
     for await (const entries of history.entries()) {
       for (const { data } of entries) progress.add(data.length);
@@ -93,7 +91,8 @@ async function readAll({ recovery, shards }: InstallPlan, signal: AbortSignal, r
   progress.begin("checking the archived objects", { total });
   const read = async (): Promise<Unsuited | undefined> => {
     let unsuited: Unsuited | undefined;
-    for (const { history } of readers) unsuited ??= await rehearse({ signal, log() {} }, counted(history, progress));
+    for (const { history } of readers)
+      unsuited ??= await rehearse({ signal, log() {} }, withProgress(history, progress));
     return unsuited;
   };
   return progress.reportDuring(recovery.access.log, () => checked(readers, read));

@@ -12,7 +12,7 @@ import { checked } from "../recovery/fetch.ts";
 import { warnOfLostLineage } from "../recovery/restore.ts";
 import type { InstallSurvey, InstallSystem, Unsuited } from "../source.ts";
 import { MINUTE_MS } from "../units.ts";
-import { agreedCopies, awaitsCommit, inShard, nextStep } from "./decide.ts";
+import { agreedCopies, awaitsCommit, inShard, nextStep, stagedBytesOf } from "./decide.ts";
 import { feedShard } from "./feed.ts";
 import { allEnded, type Link, withLinks } from "./links.ts";
 import { type InstallOptions, type InstallPlan, readerOf } from "./plan.ts";
@@ -29,7 +29,7 @@ export async function runPlan(
   system: InstallSystem,
   plan: InstallPlan,
   options: InstallOptions & { readonly signal: AbortSignal },
-): Promise<{ readonly summary: string | undefined } | Unsuited> {
+): Promise<{ readonly summary: string | undefined; readonly sizeBytes: number } | Unsuited> {
   const { job, recovery } = plan;
   const report = new InstallReport();
   let summary: string | undefined;
@@ -47,7 +47,7 @@ export async function runPlan(
     }
     report.committing();
     await commit(links, job);
-    if (nextStep(links, job) === "done") return { summary };
+    if (nextStep(links, job) === "done") return { summary, sizeBytes: stagedBytesOf(links) };
     throw new MemberError("the members have their copies, but don't serve yet");
   };
   const onTrouble = (cause: MemberError): void => {

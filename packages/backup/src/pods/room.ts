@@ -41,7 +41,9 @@ export async function requireRoom(
     } catch (error) {
       if (await isReady(context, name)) throw error;
       uncheckedRoom?.set(name, neededBytes);
-      context.log(`${name} is down, so its room for about ${formatBytes(neededBytes)} is checked once all have stopped`);
+      context.log(
+        `${name} is down, so its room for about ${formatBytes(neededBytes)} is checked once all have stopped`,
+      );
     }
   }
   refuseShortfalls(rooms, neededBytes, " Nothing was changed.");

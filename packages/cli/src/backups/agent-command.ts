@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import { PassThrough, type Readable } from "node:stream";
-import { type BackupContext, readReport } from "@coracle/backup";
+import { type BackupContext, counted, readReport } from "@coracle/backup";
 import { countBytes, type FetchResult, unpackBackup } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
@@ -49,20 +49,14 @@ async function fetchWith(call: AgentCall, folder: string, flags: readonly string
   const stderr = new PassThrough();
   const { output, failure } = await start(call, ["fetch", "--out", "-", "--json", ...flags], stderr);
   const report = readResult(call, stderr).catch(() => undefined);
+  const count = countBytes((sum) => call.context.log(`copying from the agent, ${sum} so far`));
+  const chunks = counted(output.iterator({ destroyOnReturn: false }), count);
   try {
-    return await unpackBackup(withProgress(call, output), folder).finally(() => output.resume());
+    return await unpackBackup(chunks, folder).finally(() => output.resume());
   } catch (error) {
     // If the command failed, a truncated stream is only the symptom.
     const reported = (await report)?.error;
     throw reported ? new CliError(reported.message) : ((await failure) ?? error);
-  }
-}
-
-async function* withProgress({ context }: AgentCall, output: Readable): AsyncGenerator<Buffer> {
-  const count = countBytes((sum) => context.log(`copying from the agent, ${sum} so far`));
-  for await (const chunk of output.iterator({ destroyOnReturn: false })) {
-    count(chunk.length);
-    yield chunk;
   }
 }
 

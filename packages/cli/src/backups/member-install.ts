@@ -1,7 +1,7 @@
 /** A restore in which members without data fetch the backup from the agent. None of it passes through this machine. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { BackupContext } from "@coracle/backup";
-import type { InstallResult, Unsuited } from "@coracle/backup/archive";
+import { type BackupContext, Progress } from "@coracle/backup";
+import type { AgentStatus, InstallResult, Unsuited } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { CliError } from "../errors.ts";
 import { type Agent, askAgent } from "./agent.ts";
@@ -68,7 +68,15 @@ export async function runInstall(request: InstallRequest, context: BackupContext
   const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context).catch(advise);
   if ("unsuited" in answer) return answer;
   context.log("the store serves clients again; waiting for its first base backup");
-  const problem = await untilArchived(request.agent, answer.newStore);
+  const { newStore, installedBytes: total } = answer;
+  const progress = new Progress();
+  progress.begin("taking the first base backup", total ? { total } : undefined);
+  const onShards = (shards: AgentStatus["shards"]): void => {
+    const restored = shards.filter(({ shard }) => shard === (selection.shard ?? shard));
+    if (restored.some(({ isTakingBase }) => isTakingBase))
+      progress.set(restored.reduce((sum, { baseBytes = 0 }) => sum + baseBytes, 0));
+  };
+  const problem = await progress.reportDuring(context.log, () => untilArchived(request.agent, newStore, onShards));
   const lines = [
     answer.text,
     ...(selection.shard === undefined
@@ -88,13 +96,18 @@ function advise(error: Error): never {
 }
 
 /** Resolves with undefined once the agent has a base backup and the log of every shard, or else with the reason. */
-async function untilArchived(agent: Agent, store: string): Promise<string | undefined> {
+async function untilArchived(
+  agent: Agent,
+  store: string,
+  onShards: (shards: AgentStatus["shards"]) => void,
+): Promise<string | undefined> {
   let problem = "The backup agent has not begun a base backup.";
   for (let busyAt = performance.now(); performance.now() - busyAt < MAX_AGENT_IDLE_MS; await delay(POLL_MS)) {
     try {
       const { state, shards, lastError, ...status } = await askAgent(agent);
       // A fork's name begins with the id on the disks.
       if (state === "ok" && status.store?.startsWith(store)) return undefined;
+      onShards(shards);
       if (lastError) problem = lastError.message;
       else if (shards.some(({ isTakingBase }) => isTakingBase)) busyAt = performance.now();
     } catch (error) {

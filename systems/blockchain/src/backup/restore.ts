@@ -26,6 +26,7 @@ import { ownName } from "../names.ts";
 import { encodeWallets } from "../wallet/file/format.ts";
 import { rpcIn } from "./chains.ts";
 import { type Backup, FILES, readBackup, walletsText } from "./folder.ts";
+import { DATA_MOUNT } from "./losses.ts";
 import {
   CHAIN_ANNOTATION,
   CONTAINER,
@@ -40,7 +41,6 @@ import {
   withAllClaims,
   withVolumePod,
 } from "./members.ts";
-import { DATA_MOUNT } from "./losses.ts";
 import { keepPassphrases } from "./passphrases.ts";
 
 export interface Restored extends Partial<ChainTip>, BackupResult {
@@ -48,10 +48,7 @@ export interface Restored extends Partial<ChainTip>, BackupResult {
 }
 
 /** With `only`, or from a folder of saved keys, it restores wallets and leaves the chain alone. */
-export async function restore(
-  context: BackupContext,
-  options: RestoreOptions,
-): Promise<Restored> {
+export async function restore(context: BackupContext, options: RestoreOptions): Promise<Restored> {
   const { folder, only, isUnsaved = false } = options;
   const backup = await readBackup(folder, only);
   const { tip } = backup;
@@ -90,8 +87,11 @@ export async function restore(
 }
 
 const checkRoom = (context: BackupContext, member: Member, options: RestoreOptions): Promise<void> =>
-  requireRoomOfStopped(context, options, { pod: { name: member.name, container: CONTAINER }, dir: DATA_MOUNT }, async (use) =>
-    withVolumePod(context, await withAllClaims(context, member), use),
+  requireRoomOfStopped(
+    context,
+    options,
+    { pod: { name: member.name, container: CONTAINER }, dir: DATA_MOUNT },
+    async (use) => withVolumePod(context, await withAllClaims(context, member), use),
   );
 
 function explain(cause: unknown, staysStopped: boolean): BlockchainError {

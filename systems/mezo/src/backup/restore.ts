@@ -64,10 +64,7 @@ const NOT_PAUSED =
 const NO_RECORD = "The backup has no record of the chain's Ethereum. Check that the sidecar names the right contract.";
 
 /** `only` names the pod of a single validator to restore, while the others continue. */
-export async function restore(
-  context: BackupContext,
-  options: RestoreOptions,
-): Promise<Restored> {
+export async function restore(context: BackupContext, options: RestoreOptions): Promise<Restored> {
   const { folder, only, isUnsaved = false } = options;
   const objects = await readSavedObjects(folder);
   const sets = await selectedSets(context, only);

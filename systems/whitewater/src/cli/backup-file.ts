@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { closeSync, createReadStream, openSync, readSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
+import { counted } from "@coracle/backup";
 import { openBolt, type ReadAt, readMeta } from "../bolt/read.ts";
-import { counted, type OnRead } from "../counted.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { etcdContent } from "../etcd-file/read.ts";
 import type { ContentSize } from "../kv/restore-room.ts";
@@ -13,6 +13,8 @@ import { type BackupPart, backupPart } from "../store/backup-restore.ts";
 import { addRow, emptySize } from "../store/footprint.ts";
 import { framesOf } from "../store/frames.ts";
 import type { VersionRow } from "../store/records.ts";
+
+type OnRead = (sizeBytes: number) => void;
 
 /** A snapshot ends with the SHA-256 of everything before it, which is a whole number of sectors. */
 const SUM_BYTES = 32;

@@ -2,9 +2,9 @@
 import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { counted } from "@coracle/backup";
 import type { RemoteHistory, StageContext, StagedCopy } from "@coracle/backup/member";
 import { replaceFile } from "@coracle/base/files";
-import { counted } from "../counted.ts";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { storeText } from "../store/mass-changes.ts";
 import { bumpedTotals } from "../store/revision-bump.ts";
@@ -32,6 +32,7 @@ export async function stageCopy(
   });
   return {
     digest: await digestSnapshot(chunks),
+    sizeBytes: size,
     details: storeText({ keys: store.liveKeys, revision: store.revision }),
   };
 }

@@ -57,7 +57,8 @@ export class MemberInstaller implements Installer {
   #emptyState(): InstallerState {
     const { raft, store } = this.#parts;
     const { users, roles } = store.accounts;
-    if ([...users.keys(), ...roles.keys()].some((name) => name !== ROOT)) return { kind: "occupied", reason: "has users" };
+    if ([...users.keys(), ...roles.keys()].some((name) => name !== ROOT))
+      return { kind: "occupied", reason: "has users" };
     return { kind: "waiting", emptyStore: raft.status().clusterId };
   }
 

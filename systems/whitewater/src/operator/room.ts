@@ -6,7 +6,12 @@ import { type ContentSize, checkRoom } from "../kv/restore-room.ts";
 import { memberPods } from "./pods.ts";
 
 /** Rejects like `checkRoom`. `fileHash` is that of `checkFile`. */
-export async function requireRoom(context: BackupContext, backup: ContentSize, fileHash: string, isForced = false): Promise<void> {
+export async function requireRoom(
+  context: BackupContext,
+  backup: ContentSize,
+  fileHash: string,
+  isForced = false,
+): Promise<void> {
   const outlook = await askForOutlook(context);
   // An interrupted upload has taken some of the room already.
   if (outlook?.staged?.label.startsWith(fileHash)) return;

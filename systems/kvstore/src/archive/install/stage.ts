@@ -11,6 +11,7 @@ import { EMPTY } from "../../buffers.ts";
 import { ownSlots } from "../../shards/record.ts";
 import { isBookkeepingKey, METADATA_EDITS, metadataArguments, metadataNames } from "../../store/metadata.ts";
 import { PAGES_FORMAT } from "../../store/page-copy/pieces.ts";
+import { usedBytesOf } from "../../store/pages.ts";
 import { SizeCounter } from "../../store/size-counter.ts";
 import { openStore, type Store } from "../../store/store.ts";
 import { baseFileOf, ContentDigest, PAGES_FILE } from "../content.ts";
@@ -60,7 +61,7 @@ export async function stageCopy(
     const [position, { record }] = [store.applied(), store.ownership];
     const wouldEvict = await exceeds(store, options.evictionBytes, context.signal);
     const details: CopyFacts = { position, keys, expired, record, isImporting: store.isImporting, wouldEvict };
-    return { digest: `${position.epoch}:${position.index}:${digest}`, details };
+    return { digest: `${position.epoch}:${position.index}:${digest}`, sizeBytes: usedBytesOf(store.use), details };
   } finally {
     await store.close();
   }
