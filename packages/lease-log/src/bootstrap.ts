@@ -23,20 +23,25 @@ export interface BeginLogOptions {
  * Lets this member lead a new group once there is no Lease. Members with an empty disk then copy from it. Members with
  * other data are refused as another cluster's. Rejects with `invalid-options` if the folder already holds a log.
  */
-export async function beginLog({ dir, id, at, group }: BeginLogOptions): Promise<void> {
+export async function beginLog(options: BeginLogOptions): Promise<void> {
+  const { dir, at } = options;
   const storage = await Storage.open(dir, DEFAULT_LIMITS, () => undefined);
   try {
     if (storage.durableIndex > 0) throw new LeaseLogError("invalid-options", `${dir} has a log already`);
     await storage.reset(at);
-    const shared = group && {
-      dataId: group.dataId,
-      inSync: { epoch: at.epoch, version: 0, members: group.members },
-      replaces: { dataId: group.replaces, index: at.index },
-    };
-    await storage.writeMeta({ ...metaOfNewGroup(id, at.epoch), ...shared });
+    await storage.writeMeta(metaOfCopy(options));
   } finally {
     await storage.close();
   }
+}
+
+export function metaOfCopy({ id, at, group }: Omit<BeginLogOptions, "dir">): Meta {
+  const shared = group && {
+    dataId: group.dataId,
+    inSync: { epoch: at.epoch, version: 0, members: group.members },
+    replaces: { dataId: group.replaces, index: at.index },
+  };
+  return { ...metaOfNewGroup(id, at.epoch), ...shared };
 }
 
 export function metaOfNewGroup(id: string, epoch: number): Meta {

@@ -177,6 +177,8 @@ export interface LogStatus {
   /** The first entry that the log still holds. A replica that lacks earlier ones needs a snapshot. Since 0.3.0. */
   readonly firstIndex?: number;
   readonly last: Position;
+  /** After it, the log has only the empty entries with which primaries open their epochs. Since 0.4.0. */
+  readonly lastProposedIndex?: number;
   readonly commitIndex: number;
   readonly applied: Position;
   readonly inSync: readonly string[];

@@ -47,6 +47,8 @@ export class InstallReceiver {
   #staging: Staging | undefined;
   #tidyTimer: NodeJS.Timeout | undefined;
   #heldUntilMs = performance.now() + HOLD_MS;
+  /** While one job takes the place of another, there is no receipt. */
+  #isBeginning = false;
 
   /** Deletes a copy whose receipt is missing or damaged. */
   static async open(options: ReceiverOptions): Promise<InstallReceiver> {
@@ -73,7 +75,8 @@ export class InstallReceiver {
 
   /** Whether clients must be refused, since their first write would end the restore of an empty store. */
   get isHolding(): boolean {
-    if (!this.#receipt?.wasServing || this.#receipt.isSpent || performance.now() > this.#heldUntilMs) return false;
+    const hasJob = this.#isBeginning || (this.#receipt?.wasServing && !this.#receipt.isSpent);
+    if (!hasJob || performance.now() > this.#heldUntilMs) return false;
     return ["waiting", "starting"].includes(this.state.kind);
   }
 
@@ -99,7 +102,12 @@ export class InstallReceiver {
 
   readonly #handlers: Handlers = {
     status: () => undefined,
-    begin: (request) => this.#begin(request),
+    begin: (request) => {
+      this.#isBeginning = true;
+      return this.#begin(request).finally(() => {
+        this.#isBeginning = false;
+      });
+    },
     piece: ({ jobId, ...cursor }, bytes) =>
       this.#holds(jobId) ? this.#staging?.take({ ...cursor, bytes }) : undefined,
     commit: (request) => this.#commit(request),

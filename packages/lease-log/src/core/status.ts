@@ -23,6 +23,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     mode: config.mode,
     firstIndex: node.log.base.index + 1,
     last: node.log.lastPosition,
+    lastProposedIndex: lastProposedIndex(node),
     commitIndex: node.commit,
     applied: { epoch: node.log.epochAt(node.applied) ?? 0, index: node.applied },
     inSync: leading?.recorded.members ?? meta.inSync?.members ?? [],
@@ -37,6 +38,12 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     lastLoss: node.lastLoss,
     slowMembers: slowMembersOf(node.verdicts),
   };
+}
+
+function lastProposedIndex({ log }: NodeState): number {
+  let index = log.last;
+  while (index > log.base.index && log.epochAt(index) !== log.epochAt(index - 1)) index--;
+  return index;
 }
 
 function isFollowing({ leading, following, config }: NodeState, now: number): boolean {

@@ -27,7 +27,7 @@ import type { CopyFacts } from "../archive/install/review.ts";
 import { KvStoreError } from "../errors.ts";
 import type { InstallOffer } from "../server/backend.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
-import { METADATA_KINDS, versionOf } from "../store/metadata.ts";
+import { METADATA_KINDS, metadataNames } from "../store/metadata.ts";
 import type { Store } from "../store/store.ts";
 import { STATE_FOLDER } from "./member-data.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
@@ -87,7 +87,7 @@ const isEmpty = (store: Store): boolean =>
   store.count().size === 0 &&
   !store.isImporting &&
   !store.staged &&
-  METADATA_KINDS.every((kind) => kind === "scripts" || !versionOf(store.ownership.space.parts, kind));
+  METADATA_KINDS.every((kind) => kind === "scripts" || metadataNames(store.ownership.space.parts, kind).length === 0);
 
 class MemberInstaller implements Installer {
   onStopped: (() => Promise<void>) | undefined;
@@ -100,7 +100,7 @@ class MemberInstaller implements Installer {
   constructor(options: ReplicaOptions, member: Member) {
     this.#options = options;
     this.#member = member;
-    this.#indexAtStart = member.log.status().last.index;
+    this.#indexAtStart = member.log.status().lastProposedIndex ?? Infinity;
   }
 
   /** All that may have data of this shard. */
@@ -127,7 +127,7 @@ class MemberInstaller implements Installer {
 
   #emptyState(): InstallerState {
     const { log, store } = this.#member;
-    if (store.applied().index < Math.min(this.#indexAtStart, log.status().last.index))
+    if (store.applied().index < Math.min(this.#indexAtStart, log.status().lastProposedIndex ?? Infinity))
       return { kind: "starting", reason: "has not replayed its log" };
     return { kind: "waiting", emptyStore: store.ownership.record?.storeId ?? log.dataId };
   }
