@@ -112,5 +112,9 @@ function describe(plan: InstallPlan, outcome: InstallResult["outcome"], summary 
 }
 
 const contentOf = ({ shards }: InstallPlan): string =>
-  shards.map(({ route, logBytes }) => `${route.base.facts.summary}, and ${formatBytes(logBytes)} of log`).join("; ") ||
-  "the copies that an earlier command has staged";
+  shards
+    .map(
+      ({ route, logBytes }) =>
+        `a base backup of ${route.base.facts.summary}, and ${formatBytes(logBytes)} of log after it`,
+    )
+    .join("; ") || "the copies that an earlier command has staged";

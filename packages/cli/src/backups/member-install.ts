@@ -67,7 +67,7 @@ export async function runInstall(request: InstallRequest, context: BackupContext
   const selection: Selection = { ...request.selection, store: checked.store, toTimeMs: checked.timeMs };
   const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context).catch(advise);
   if ("unsuited" in answer) return answer;
-  context.log("the store serves clients again; waiting for its first base backup");
+  if (answer.outcome !== "repeated") context.log("the store serves clients again; waiting for its first base backup");
   const { newStore, installedBytes: total } = answer;
   const progress = new Progress();
   progress.begin("taking the first base backup", total ? { total } : undefined);

@@ -183,7 +183,7 @@ async function planInstall(
   return {
     name: momentIn(inputs.foreignUrl ?? urlOf(inputs.agent.settings), checked.timeMs),
     findings: checked.outcome === "planned" || inputs.isDryRun ? [checked.text] : [],
-    losses: [],
+    ...(checked.outcome === "planned" && { losses: [] }),
     async run(context, present) {
       const result = await runInstall(inputs, context, checked);
       if (!("unsuited" in result)) return { result };

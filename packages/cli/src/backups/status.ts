@@ -1,4 +1,5 @@
 /** What `status` and the dashboard say about a system's backups. */
+import { formatBytes } from "@coracle/backup";
 import type { AgentStatus } from "@coracle/backup/archive";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { ageText } from "../integrity/status.ts";
@@ -25,6 +26,8 @@ interface Report {
   readonly keys?: { readonly present: readonly string[]; readonly former: readonly string[] };
   /** Of the last trial restore that has passed. */
   readonly trialAgeMs?: number;
+  /** Set while base backups are under way: how much of them is uploaded. */
+  readonly uploadedBytes?: number;
   readonly warnings?: readonly string[];
 }
 
@@ -47,8 +50,10 @@ export function statusFrom(status: AgentStatus): BackupStatus {
   const former = findings?.recipients.filter((key) => !present.includes(key)) ?? [];
   const loss = lastLoss && nowMs - lastLoss.atMs < LOSS_SHOWN_MS ? [lastLoss.message] : [];
   const warnings = [...(findings?.warnings ?? []), ...loss];
+  const uploads = status.shards?.flatMap(({ isTakingBase, baseBytes }) => (isTakingBase && baseBytes) || []) ?? [];
   const common = {
     url,
+    ...(uploads.length > 0 && { uploadedBytes: uploads.reduce((sum, bytes) => sum + bytes) }),
     ...(lastError && { problem: lastError.message }),
     ...(present.length + former.length > 0 && { keys: { present, former } }),
     ...(findings?.trialAtMs && { trialAgeMs: Math.max(0, nowMs - findings.trialAtMs) }),
@@ -84,10 +89,11 @@ export function backupLines(status: BackupStatus): string[] {
   }
   // An agent that can't read the destination does not know what an earlier one wrote.
   const reach = status.state === "pending" ? "none confirmed yet" : `restorable up to ${ageText(status.ageMs)} ago`;
-  const { problem, keys, trialAgeMs, warnings = [] } = status;
+  const { problem, keys, trialAgeMs, uploadedBytes, warnings = [] } = status;
   const details = [
     problem && `The agent fails: ${problem}`,
     ...warnings.map((warning) => `Warning: ${warning}`),
+    uploadedBytes && `A base backup is under way: ${formatBytes(uploadedBytes)} so far`,
     keys?.present.length && `A restore needs the private key of ${keys.present.join(" or ")}`,
     keys?.former.length && `Older backups need that of ${keys.former.join(" or ")}`,
     trialAgeMs !== undefined && `A trial restore passed ${ageText(trialAgeMs)} ago`,

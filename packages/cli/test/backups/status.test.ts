@@ -21,6 +21,11 @@ it.each([
     "ill",
     "Backups: restorable up to 2 s ago, in s3://b. Warning: It is missing.",
   ],
+  [
+    { restorableAtMs: null, shards: [{ isTakingBase: true, baseBytes: 2048 }, { baseBytes: 9000 }] },
+    "waiting",
+    "Backups: none confirmed yet, in s3://b. A base backup is under way: 2.0 KiB so far",
+  ],
 ])("an agent that reports %o is shown as %s", (report, state, text) => {
   expect(backupHealthOf(statusFrom({ url: "s3://b", nowMs: 600_000, ...report }))).toEqual({ state, text });
 });

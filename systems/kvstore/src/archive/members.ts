@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { BackupError } from "@coracle/backup";
 import { pause } from "@coracle/base/async";
-import { Client, type Target } from "../client/client.ts";
+import { Client, NAME_THE_HOST, type Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import { jsonIn } from "../find-shards.ts";
 import type { MemberReport } from "../server/commands/archive.ts";
@@ -128,7 +128,7 @@ export class Members implements AsyncDisposable {
   unavailable(sentence: string): KvStoreError {
     return new KvStoreError(
       "connection",
-      `${sentence} ${this.#known.size > 0 ? "See: kvstore status" : this.#failure}`,
+      `${sentence} ${this.#known.size > 0 ? "See: kvstore status" : this.#failure.replace(NAME_THE_HOST, "See: coracle status kvstore")}`,
     );
   }
 

@@ -12,6 +12,8 @@ export const STEPS = {
 export class RestoreProgress extends Progress {
   /** The parts that the members have confirmed and will keep, in all attempts. */
   storedParts = 0;
+  /** For what the user should know before any key is sent. */
+  warn: ((line: string) => void) | undefined;
   /** Once it is aborted, no further part is sent. */
   readonly signal: AbortSignal | undefined;
 
@@ -28,5 +30,6 @@ export function withProgress<T>(
   signal?: AbortSignal,
 ): Promise<T> {
   const progress = new RestoreProgress(signal);
+  progress.warn = write;
   return progress.reportDuring(write, () => run(progress));
 }

@@ -31,11 +31,14 @@ export async function checkRoom(client: Client, target: Target, neededBytes: num
   const unknown = [primary, ...primary.replicas].filter(
     ({ id }) => !members.some((member) => member.id === id && member.room),
   );
+  const whyUnknown = (id: string): string => {
+    if (!primary.room || members.some((member) => member.id === id)) return "not all members are upgraded";
+    const address = primary.replicaAddresses?.find((replica) => replica.id === id);
+    return `it does not answer this command${address ? ` at ${address.host}:${address.port}` : ""}`;
+  };
   return {
     risks: roomRisks(members, neededBytes),
-    notes: unknown.map(
-      ({ id }) => `The room of ${id} was not checked: it does not answer, or not all members are upgraded.`,
-    ),
+    notes: unknown.map(({ id }) => `The room of ${id} was not checked: ${whyUnknown(id)}.`),
     presentBytes: primary.room?.liveBytes ?? 0,
     replicas: answers.map(({ replica }) => replica),
   };

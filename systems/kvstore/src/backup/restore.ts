@@ -224,6 +224,7 @@ async function replaceIfAllowed(
   };
   checkAllowed(found, attempt);
   if (attempt.isDryRun) return { ...found, verified: 0, replaced: undefined };
+  for (const note of found.notes) progress.warn?.(note);
   progress.begin(STEPS.sending, { total: source.sizeBytes });
   const { keys, uploads, safetyCopy } = await replace({
     ...{ target, dir, progress, timeMs: source.timeMs },

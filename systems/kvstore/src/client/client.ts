@@ -239,10 +239,12 @@ const noTls = (target: Target, why: string): KvStoreError =>
 
 const addressOf = ({ host, port }: Target): string => `${host}:${port}`;
 
+export const NAME_THE_HOST =
+  "Name it with --host and --port, or run this in a member's pod: kubectl exec POD -- kvstore ...";
+
 function adviceFor({ isAnnounced, redirectedBy, tunnel }: Target): string {
   if (tunnel || (isAnnounced && process.env.KUBERNETES_SERVICE_HOST)) return "See: coracle status kvstore";
-  if (!isAnnounced)
-    return "Name it with --host and --port, or run this in a member's pod: kubectl exec POD -- kvstore ...";
+  if (!isAnnounced) return NAME_THE_HOST;
   if (redirectedBy)
     return (
       `The member at ${redirectedBy} redirected the command to that primary. If you use a port-forward, ` +
