@@ -63,7 +63,7 @@ describe.runIf(program("kubectl") && program("redis-cli") && program("openssl"))
   it("restores a lost cluster", async () => {
     await coracle.ok("coracle cluster delete --yes");
     await run("The whole cluster is lost", {
-      before: (command) => command === "coracle up kvstore" && requireLogin(),
+      before: (command) => command.startsWith("coracle up kvstore") && requireLogin(),
     });
     expect(await kubectl("get configmap kvstore-config -o yaml")).toContain("TLS_AUTH_CLIENTS");
   });
