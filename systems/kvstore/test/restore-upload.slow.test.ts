@@ -17,6 +17,7 @@ import { restoreShortfallOf } from "../src/server/restore-room.ts";
 import { soloPerTest, tempDir } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";
 import { afterParts } from "./support/restore-hooks.ts";
+import { callOn, ShardedStore } from "./support/shards.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 const MIB = 2 ** 20;
@@ -79,6 +80,20 @@ describe.each(["kvstore", "rdb"] as const)("the restore of a backup (%s)", (form
     expect([notes, await call("STRLEN", "key0")]).toEqual([[RESUMED], 300_000]);
     // One part may have been on its way when the second command took over.
     expect(loggedBytes()).toBeLessThan((KEYS + 1.5) * 300_000);
+  });
+
+  it("goes on in each shard, and logs the data once", async () => {
+    await using store = await ShardedStore.create({ wanted: 2 });
+    await store.balanced();
+    const primaries = [await store.primary(0), await store.primary(1)];
+    const options = { ...(await backUp(format)), target: { ...solo.target, port: primaries[0].replica.server.port } };
+    const loggedBytes = watchLog(...primaries.map(({ replica }) => replica.log));
+    const progress = afterParts(6, () => expect.fail("interrupted"));
+    await expect(restore({ ...options, progress })).rejects.toThrow("interrupted");
+    for (const primary of primaries) expect(await callOn(primary, "DBSIZE")).toBe(0);
+    expect(await restore(options)).toMatchObject({ verified: KEYS, notes: [RESUMED] });
+    for (const [, key] of longStrings()) expect(await callOn(await store.ownerOf(key), "STRLEN", key)).toBe(300_000);
+    expect(loggedBytes()).toBeLessThan((KEYS + 2.5) * 300_000);
   });
 
   it("keeps no part of another backup, be it as long or shorter", async () => {

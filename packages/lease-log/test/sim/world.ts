@@ -109,6 +109,27 @@ const WATCH_MS = 50;
 /** Each client asks the node that it believes to be the primary, and tries others if that fails. */
 const CLIENTS = { timeoutMs: 2000, staysWithGood: true };
 
+export const configOf = (id: string, heartbeatMs = 150): CoreConfig => ({
+  id,
+  mode: "sync",
+  minInSync: 1,
+  failsafe: true,
+  fastFailover: false,
+  annotation: ANNOTATION,
+  timing: {
+    heartbeatMs,
+    replicaTimeoutMs: 1200,
+    downTimeoutMs: 300,
+    slowReplicaMs: 2500,
+    maxBusyMs: 10_000,
+    bootstrapWaitMs: Infinity,
+    startWaitMs: 4000,
+    switchoverMs: 1500,
+  },
+  replicaWindowBytes: 32,
+  maxLagEntries: 50,
+});
+
 export function run(options: RunOptions): RunResult {
   return new Run(options).result();
 }
@@ -373,24 +394,10 @@ class Run implements World, Group {
   boot(id: string): void {
     if (this.#nodes.has(id)) return;
     const config: CoreConfig = {
-      id,
+      ...configOf(id, this.#options.fastFailover ? 80 : undefined),
       mode: this.#options.mode ?? "sync",
       minInSync: this.#minInSync,
-      failsafe: true,
       fastFailover: this.#isFast(),
-      annotation: ANNOTATION,
-      timing: {
-        heartbeatMs: this.#options.fastFailover ? 80 : 150,
-        replicaTimeoutMs: 1200,
-        downTimeoutMs: 300,
-        slowReplicaMs: 2500,
-        maxBusyMs: 10_000,
-        bootstrapWaitMs: Infinity,
-        startWaitMs: 4000,
-        switchoverMs: 1500,
-      },
-      replicaWindowBytes: 32,
-      maxLagEntries: 50,
     };
     this.#nodes.set(id, new SimNode(this, id, config, this.#disks.get(id) as NodeDisk));
     const { monitored } = this.#options;
