@@ -38,6 +38,8 @@ export async function installBackup(system: BackupSystem, options: InstallOption
   const first = await planInstall(system, options);
   if ("unsuited" in first) return first;
   if (first.isFinished) return describe(first, "repeated");
+  if (first.isResumed && !options.isDryRun)
+    options.log?.("going on with the restore that an earlier command has begun");
   const best = first.shards.map(({ route }) => route);
   return withOlderRoutes(first.recovery, best, async (routes, warnings) => {
     const plan = { ...(await withRoutes(first, routes)), warnings: [...first.warnings, ...warnings] };

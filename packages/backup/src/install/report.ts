@@ -25,6 +25,9 @@ const totalOf = ({ storedBytes, logBytes, entries }: ShardWork, phase: Headway["
 const headwayOf = ({ status }: Member): Headway =>
   status.staged ? { phase: "check", done: 1 } : (status.headway ?? { phase: "base", done: 0 });
 
+const isAtStart = (headway: Headway | undefined): boolean =>
+  !headway || (headway.phase === "base" && headway.done === 0);
+
 export class InstallReport {
   readonly progress = new Progress(Object.values(STEPS));
   #step = "";
@@ -36,6 +39,9 @@ export class InstallReport {
   }
 
   staging(members: readonly Member[], shards: readonly ShardWork[]): void {
+    // A restarted member first finds out what it has kept. That is neither 0 % nor part of the rate.
+    const opening = members.find(({ status }) => !status.staged && !status.wanted && isAtStart(status.headway));
+    if (opening) return void this.waiting(`${opening.id} opens its copy`);
     const phase = PHASES.find((each) => members.some((member) => headwayOf(member).phase === each)) ?? "check";
     let [total, done] = [0, 0];
     for (const work of shards) {

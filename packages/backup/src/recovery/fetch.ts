@@ -133,7 +133,7 @@ export async function withOlderRoutes<T>(
       const older = olderRoute(plan, error);
       const warning = `${error.message} Using the base backup of ${formatTime(older.fromMs)} and more of the log instead.`;
       warnings.push(warning);
-      access.log(`Beginning again, with the base backup of ${formatTime(older.fromMs)}.`);
+      access.log(warning);
       routes = routes.map((route) => (route === error.route ? older : route));
     }
   }

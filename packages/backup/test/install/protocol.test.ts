@@ -26,6 +26,8 @@ test("the progress is that of each shard's slowest member, in the earliest step"
   const report = new InstallReport();
   report.staging([member(0, "base", 512), member(0, "base", 900), member(1, "log", 1)], shards);
   expect(report.progress.line).toMatch(/^step 1 of 4, installing the base backup: 75 % of 2.0 KiB, .*\/s$/);
+  report.staging([{ ...member(0, "base", 0), id: "a" }, member(1, "log", 1)], shards);
+  expect(report.progress.line).toBe("waiting for the members: a opens its copy");
   report.staging([member(0, "check", 0), member(1, "log", 10)], shards);
   expect(report.progress.line).toMatch(/^step 2 of 4, replaying the log: 60 % of 100 entries/);
 });

@@ -65,6 +65,7 @@ export async function checkInstall(request: InstallRequest, context: BackupConte
 /** Resolves once the store serves, and is archived again. With `Unsuited`, the members still have no data. */
 export async function runInstall(request: InstallRequest, context: BackupContext, checked: InstallResult) {
   const selection: Selection = { ...request.selection, store: checked.store, toTimeMs: checked.timeMs };
+  const before = await askAgent(request.agent).catch(() => undefined);
   const answer = checked.outcome === "repeated" ? checked : await ask({ ...request, selection }, context).catch(advise);
   if ("unsuited" in answer) return answer;
   if (answer.outcome !== "repeated") context.log("the store serves clients again; waiting for its first base backup");
@@ -76,7 +77,12 @@ export async function runInstall(request: InstallRequest, context: BackupContext
     if (restored.some(({ isTakingBase }) => isTakingBase))
       progress.set(restored.reduce((sum, { baseBytes = 0 }) => sum + baseBytes, 0));
   };
-  const problem = await progress.reportDuring(context.log, () => untilArchived(request.agent, newStore, onShards));
+  // An empty store may keep its id, and its agent may not have noticed the restore yet.
+  const outdated = answer.outcome === "installed" && before?.state === "ok" ? before : undefined;
+  // A fork's name begins with the id on the disks.
+  const isRestored = ({ store, lastBaseAtMs }: AgentStatus): boolean =>
+    store?.startsWith(newStore) === true && (selection.shard !== undefined || lastBaseAtMs !== outdated?.lastBaseAtMs);
+  const problem = await progress.reportDuring(context.log, () => untilArchived(request.agent, isRestored, onShards));
   const lines = [
     answer.text,
     ...(selection.shard === undefined
@@ -98,15 +104,15 @@ function advise(error: Error): never {
 /** Resolves with undefined once the agent has a base backup and the log of every shard, or else with the reason. */
 async function untilArchived(
   agent: Agent,
-  store: string,
+  isRestored: (status: AgentStatus) => boolean,
   onShards: (shards: AgentStatus["shards"]) => void,
 ): Promise<string | undefined> {
   let problem = "The backup agent has not begun a base backup.";
   for (let busyAt = performance.now(); performance.now() - busyAt < MAX_AGENT_IDLE_MS; await delay(POLL_MS)) {
     try {
-      const { state, shards, lastError, ...status } = await askAgent(agent);
-      // A fork's name begins with the id on the disks.
-      if (state === "ok" && status.store?.startsWith(store)) return undefined;
+      const status = await askAgent(agent);
+      const { state, shards, lastError } = status;
+      if (state === "ok" && isRestored(status)) return undefined;
       onShards(shards);
       if (lastError) problem = lastError.message;
       else if (shards.some(({ isTakingBase }) => isTakingBase)) busyAt = performance.now();

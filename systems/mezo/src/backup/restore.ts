@@ -84,11 +84,12 @@ export async function restore(context: BackupContext, options: RestoreOptions): 
   };
   // Two processes with the same volume or the same key would break every guarantee of the chain.
   await whileStopped(context, stopped, async () => {
-    for (const set of sets) await checkRoom(context, set, options);
     if (only === undefined) {
       notes.push(...(await putObjects(context, objects)));
       await restartSidecars(context);
     }
+    // Only now, since the pods need the ConfigMaps and Secrets, which may have been lost.
+    for (const set of sets) await checkRoom(context, set, options);
     const source = { file: join(folder, FILES.chain), ethereum: objects.ethereum, isUnsaved, before };
     for (const set of sets) blocks.push(await restoreVolume(context, set, source, changed));
   });
