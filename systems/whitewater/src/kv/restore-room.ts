@@ -31,7 +31,7 @@ const MEMORY_STEP_BYTES = 64 * MIB;
 const PROCESS_BYTES = 96 * MIB;
 /** Each byte of a backup is copied a few times on its way, and the collector lets this much of that pile up. */
 const GARBAGE_COPIES = 4;
-const MAX_GARBAGE_BYTES = 128 * MIB;
+const MAX_GARBAGE_BYTES = 240 * MIB;
 
 const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
 const totalOf = ({ heapBytes, bufferBytes }: Footprint): number => heapBytes + bufferBytes;

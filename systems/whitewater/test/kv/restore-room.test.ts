@@ -53,10 +53,10 @@ it("a refusal names the lowest memory limit that is enough", () => {
 });
 
 it("a small memory limit must also hold the process itself", () => {
-  // As in the benchmark with a quota of 64 MiB, where a member has taken 336 MiB.
+  // As in the benchmark with a quota of 64 MiB, where a member has taken 336 MiB of 256, and 452 of 448.
   const present = Object.fromEntries(Object.entries(fullStore(1024)).map(([name, amount]) => [name, amount / 8]));
   const lacks = (mib) => lackingLimits({ ...manifests, present, memory: memoryOf(mib) }, present).length;
-  expect([256, 336, 512].map(lacks)).toEqual([1, 1, 0]);
+  expect([256, 448, 576].map(lacks)).toEqual([1, 1, 0]);
 });
 
 it("a member that does not answer stops a restore, unless that is forced", () => {
