@@ -68,7 +68,7 @@ export async function restore(context: BackupContext, options: RestoreOptions) {
   const pod = await usableMember(context);
   if (!pod) throw noMember();
   context.log(`restoring through ${pod.name}`);
-  const restored = await restoreThrough(context, pod, file, options.isForced);
+  const restored = await restoreThrough(context, pod, file);
   return { ...restored, text: outcomeText(restored) };
 }
 
@@ -77,7 +77,7 @@ export async function findLosses(context: BackupContext, action: DestructiveActi
     return action.pods ? lossOfVolumes(context, action.pods) : lossOfStore(context, "deleted");
   const { file, hash } = await checkedFile(action);
   const backup = await summaryOf(file);
-  await requireRoom(context, backup, hash, action.isForced);
+  await requireRoom(context, backup, hash);
   return lossOfStore(context, `replaced by the backup's ${storeText(backup)}`);
 }
 
@@ -93,18 +93,12 @@ async function checkedFile({ folder, only, shard = 0 }: RestoreOptions) {
   return { file, hash: await checkFile(file) };
 }
 
-async function restoreThrough(
-  context: BackupContext,
-  pod: MemberPod,
-  file: string,
-  isForced = false,
-): Promise<RestoreResult> {
+async function restoreThrough(context: BackupContext, pod: MemberPod, file: string): Promise<RestoreResult> {
   const command = ["whitewater", "--json", "snapshot", "restore"];
   const help = await readOutput(context, pod, [...command, "--help"]);
   if (help.code !== 0)
     throw new WhitewaterError("refused", `${pod.name} runs no commands: ${help.stderr.trim()}. Nothing was changed.`);
-  const wanted = isForced ? [...NEWER_FLAGS, ["--force"] as const] : NEWER_FLAGS;
-  const known = wanted.filter(([flag]) => help.stdout.includes(flag)).flat();
+  const known = NEWER_FLAGS.filter(([flag]) => help.stdout.includes(flag)).flat();
   const flags = ["--replace", "--size", String((await stat(file)).size), ...known];
   const input = createReadStream(file);
   const ended = await runWithProgress<RestoreResult>(context, pod, [...command, "-", ...flags], input);

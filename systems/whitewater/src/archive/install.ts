@@ -36,7 +36,7 @@ export const createInstallSystem = (env: NodeJS.ProcessEnv): InstallSystem => ({
     const outlook = await outlookOf(new RetryingClient(await allMembers(env, context.signal), RETRY_FOR_MS));
     const members = outlook?.members ?? [];
     try {
-      const unchecked = checkRoom(members, contentSizeOf(store), true);
+      const unchecked = checkRoom(members, contentSizeOf(store));
       if (unchecked) return { unsuited: "not every member has said how much room it has" };
     } catch (error) {
       throw nothingChangedError(error);

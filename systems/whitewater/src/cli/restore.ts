@@ -6,7 +6,6 @@
  * The parts follow from the file and from the restore's label. So a second command that finds its own label on the
  * members makes the same parts, and sends only those that they lack. The final checksum covers all of them.
  */
-import { setTimeout as delay } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { Progress } from "@coracle/backup";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
@@ -39,7 +38,6 @@ export interface RestoreResult {
 /** Larger parts would hold up heartbeats. Only a single larger value makes a larger part. */
 const PART_BYTES = 1 << 20;
 const HEADWAY_EVERY_MS = 1000;
-const SILENT_MEMBER_MS = 10_000;
 const STEPS = {
   check: "checking the file",
   measure: "measuring its content",
@@ -58,8 +56,6 @@ export interface RestoreSettings {
   readonly bump?: RevisionBump | undefined;
   /** Reads the whole file and asks the cluster, but sends nothing. */
   readonly isDryRun?: boolean | undefined;
-  /** Goes on although a member does not say how much room it has. */
-  readonly isForced?: boolean | undefined;
   /** Called before the upload if the store was ever written to. Saves it, and resolves with the file. */
   readonly keepReplaced?: (() => Promise<string | undefined>) | undefined;
   /** Gets a line for each step, and its share and rate every two seconds. */
@@ -120,7 +116,7 @@ async function runSteps(run: Run, isReplacing: boolean): Promise<RestoreResult> 
   const prefix = outlook && !run.follower ? `${fileHash}-${bump ?? "none"}-${outlook.partBytes}-` : undefined;
   const interrupted = outlook && prefix !== undefined ? findUpload(outlook, prefix) : undefined;
   // An interrupted upload has passed this check, and has taken some of the room since.
-  const warning = interrupted ? undefined : checkRoom(outlook?.members ?? [], backup, run.isForced);
+  const warning = interrupted ? undefined : checkRoom(outlook?.members ?? [], backup);
   if (run.isDryRun) {
     const { keys: presentKeys } = await presentStore(client);
     return { revision: backup.revision, keys: backup.keys, presentKeys, ...(warning && { warning }) };
@@ -144,15 +140,8 @@ function beginStep({ progress, log }: Run, step: string, total: number): void {
   progress.begin(step, { total });
 }
 
-/** Undefined if a member of an earlier version answers. One that is restarting gets a few seconds. */
-export async function outlookOf(client: RetryingClient): Promise<RestoreOutlook | undefined> {
-  for (const deadline = performance.now() + SILENT_MEMBER_MS; ; await delay(HEADWAY_EVERY_MS)) {
-    const outlook = await askForOutlook(client);
-    if (!outlook?.members.some(({ isSilent }) => isSilent) || performance.now() > deadline) return outlook;
-  }
-}
-
-const askForOutlook = (client: RetryingClient): Promise<RestoreOutlook | undefined> =>
+/** Undefined if a member of an earlier version answers. */
+export const outlookOf = (client: RetryingClient): Promise<RestoreOutlook | undefined> =>
   client.json<RestoreOutlook>({ path: "/v1/restore" }).catch((error: unknown) => {
     if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
     throw error;

@@ -29,7 +29,6 @@ Examples:
 
 interface RestoreOptions extends KeepOptions {
   readonly dryRun?: boolean;
-  readonly force?: boolean;
   readonly bumpRevision?: RevisionBump;
   readonly markCompacted?: boolean;
   readonly replace?: boolean;
@@ -75,7 +74,6 @@ export function addSnapshotCommands(program: Command, globals: () => GlobalOptio
     .option(...KEEP_OPTIONS[0])
     .option(...KEEP_OPTIONS[1])
     .option("--dry-run", "check the copy and the members' room, and say what it would replace, but change nothing")
-    .option("--force", "go on although a member does not answer, so that its room is unknown")
     .option(
       "--bump-revision <amount>",
       "raise the copy's revision by this much, or with auto above any that was used; implies --mark-compacted",
@@ -132,7 +130,6 @@ async function runRestore(
     log: progress ? (line) => print(json ? JSON.stringify({ progress: line }) : line) : undefined,
     bump: options.bumpRevision || (options.markCompacted ? 0 : undefined),
     isDryRun: options.dryRun,
-    isForced: options.force,
     keepReplaced: replace && options.backup ? () => keepReplaced(target, options) : undefined,
   };
   if (file !== undefined && file !== "-")

@@ -15,11 +15,11 @@ export async function getOutlook({ raft, store, kv, room }: RunningMember, call:
   const { id: self, members } = raft.status();
   const roomOf = (id: string) => {
     const answer = others.find((other) => other.id === id)?.answer;
-    return answer ? { room: JSON.parse(answer) } : { isSilent: answer === undefined };
+    return answer ? JSON.parse(answer) : undefined;
   };
   const staged = store.stagedRestore;
   return json({
-    members: members.map(({ id, name }) => ({ name, ...(id === self ? { room: room() } : roomOf(id)) })),
+    members: members.map(({ id, name }) => ({ name, room: id === self ? room() : roomOf(id) })),
     partBytes: kv.restores.partBytes,
     staged: staged && { id: staged.id, label: staged.label, parts: staged.parts },
   } satisfies RestoreOutlook);

@@ -22,7 +22,6 @@ export interface MemberRoom {
   readonly name: string;
   /** Missing if it does not answer, or runs an earlier version. */
   readonly room?: Room | undefined;
-  readonly isSilent?: boolean | undefined;
 }
 
 const MIB = 1024 * 1024;
@@ -83,20 +82,14 @@ function lacking(room: Room, backup: ContentSize): string[] {
 }
 
 /**
- * Throws WhitewaterError `no-space` if a member lacks room, and unless `isForced`, `refused` if one is silent: it gets the
- * data when it returns. Returns a warning if some were not checked, since members before 0.4.0 can't tell their room.
+ * Throws WhitewaterError `no-space` if a member lacks room. Returns a warning if some could not be checked: a restore
+ * must work while a minority is down, and the pods of a StatefulSet have the same limits.
  */
-export function checkRoom(members: readonly MemberRoom[], backup: ContentSize, isForced = false): string | undefined {
+export function checkRoom(members: readonly MemberRoom[], backup: ContentSize): string | undefined {
   const lines = members.flatMap(({ name, room }) =>
     (room ? lacking(room, backup) : []).map((need) => `${name} needs ${need}.`),
   );
   if (lines.length > 0) throw new WhitewaterError("no-space", ["The backup does not fit.", ...lines].join("\n"));
-  const silent = members.filter(({ isSilent }) => isSilent).map(({ name }) => name);
-  if (silent.length > 0 && !isForced)
-    throw new WhitewaterError(
-      "refused",
-      `The room of ${silent.join(", ")} can't be checked: no answer. To go on anyway, run coracle restore or whitewater snapshot restore with --force.`,
-    );
   const unchecked = members.filter(({ room }) => !room).map(({ name }) => name);
   if (unchecked.length === 0 && members.length > 0) return undefined;
   return `The room of ${unchecked.join(", ") || "the members"} was not checked: no answer, or an earlier version.`;

@@ -5,18 +5,13 @@ import type { RestoreOutlook } from "../http/restore-messages.ts";
 import { type ContentSize, checkRoom } from "../kv/restore-room.ts";
 import { memberPods } from "./pods.ts";
 
-/** Rejects like `checkRoom`. `fileHash` is that of `checkFile`. */
-export async function requireRoom(
-  context: BackupContext,
-  backup: ContentSize,
-  fileHash: string,
-  isForced = false,
-): Promise<void> {
+/** Rejects with `no-space`. `fileHash` is that of `checkFile`. */
+export async function requireRoom(context: BackupContext, backup: ContentSize, fileHash: string): Promise<void> {
   const outlook = await askForOutlook(context);
   // An interrupted upload has taken some of the room already.
   if (outlook?.staged?.label.startsWith(fileHash)) return;
   try {
-    const warning = checkRoom(outlook?.members ?? [], backup, isForced);
+    const warning = checkRoom(outlook?.members ?? [], backup);
     if (warning) context.log(warning);
   } catch (error) {
     throw nothingChangedError(error);
