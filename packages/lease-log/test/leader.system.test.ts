@@ -434,6 +434,34 @@ describe("the in-sync set", () => {
     expect(node.ack("b", 5, 11).record?.members).toEqual(["a", "c", "b"]);
   });
 
+  it("lets commits go on while a joining member is slow to catch up, and then waits for the rest", () => {
+    const node = new Stepper();
+    const write = (count: number) => {
+      node.step({ type: "propose", count });
+      const { last } = node.core;
+      node.step({ type: "durable", index: last });
+      for (const to of ["b", "c"])
+        node.step({ type: "entries-sent", to, session: 1, through: last, sizeBytes: 1, isSent: true });
+      return node.ack("c", 5, last).applyTo;
+    };
+    const crawlFrom = (index: number) => {
+      for (let n = 0; n < 15; n++) {
+        node.ack("b", 5, index + n);
+        node.ack("c", 5, node.core.last);
+        pass(node, 100);
+      }
+    };
+    node.lead(5, ["a", "c"]);
+    node.connect("c", 5);
+    expect(write(89)).toBe(100);
+    node.connect("b", 5);
+    crawlFrom(10);
+    expect(write(50)).toBe(150);
+    crawlFrom(100);
+    expect(write(1)).toBeUndefined();
+    expect(node.ack("b", 5, 151)).toMatchObject({ applyTo: 151, record: { members: ["a", "c", "b"] } });
+  });
+
   it("stops waiting for a joining member in failsafe mode, where the Lease can't be written", () => {
     const node = new Stepper();
     node.lead(5, ["a"]);

@@ -108,6 +108,8 @@ export function onRecorded(step: Step, leading: LeaderState, version: number, is
   leading.pending = undefined;
   if (isWritten) {
     leading.recorded = pending;
+    for (const replica of leading.replicas.values())
+      if (pending.members.includes(replica.id)) replica.joinsAtIndex = undefined;
     leading.uncertain = [];
     leading.mayHaveRecordedPromises = false;
     setMetaInBackground(step, { inSync: pending });
@@ -205,13 +207,23 @@ function reviewJoining(step: Step, leading: LeaderState): void {
   for (const replica of leading.replicas.values()) if (isKeptOut(node, leading, replica)) replica.lapses = NO_LAPSES;
   if (leading.joining) {
     const isTooLate = at.now - leading.joining.since > JOIN_TIMEOUT_MS;
-    if (!isTooLate && mayJoin(step, leading, leading.replicas.get(leading.joining.id))) return;
+    const replica = leading.replicas.get(leading.joining.id);
+    if (!isTooLate && mayJoin(step, leading, replica)) return;
+    if (replica) postponeJoin(step, replica);
     stopJoining(step, leading);
   }
   const next = [...leading.replicas.values()].find((replica) => mayJoin(step, leading, replica));
   if (!next) return;
   leading.joining = { id: next.id, since: at.now };
   if (node.config.mode === "sync") recomputeAwaited(step, leading);
+}
+
+/**
+ * Lets a replica work off its lag while commits go on. Only once: for the rest they wait, or one that is no faster than
+ * the primary would never join.
+ */
+function postponeJoin({ node }: Step, replica: ReplicaProgress): void {
+  if (node.config.mode === "sync") replica.joinsAtIndex ??= node.commit;
 }
 
 function stopJoining(step: Step, leading: LeaderState): void {
@@ -239,6 +251,8 @@ function mayJoin(step: Step, leading: LeaderState, replica: ReplicaProgress | un
   // If reads need promises, a replica must promise first, unless it lapses so often that adding it ends that need.
   const isUnpromised = replica.promisedUntil <= at.now && !lapsesOften(replica, at.now);
   if (isUnpromised && needsPromises(leading)) return false;
+  // If copies are missing, getting them back comes before the latency of commits.
+  if (leading.shortSince === undefined && replica.match < (replica.joinsAtIndex ?? 0)) return false;
   const maxLag = node.config.mode === "sync" ? JOIN_LAG_ENTRIES : node.config.maxLagEntries / 2;
   return node.log.last - replica.match <= maxLag;
 }

@@ -38,6 +38,8 @@ export interface ReplicaProgress {
   downSince: number | undefined;
   /** Since when the replica has lacked entries; undefined while it has everything. */
   behindSince: number | undefined;
+  /** After a failed join: what it must hold before commits wait for it again. See `postponeJoin`. */
+  joinsAtIndex: number | undefined;
   isLeaving: boolean;
   isFull: boolean;
   isForeign: boolean;

@@ -59,6 +59,7 @@ export function newReplica(id: string, now: number): ReplicaProgress {
     promisedUntil: -Infinity,
     promisedSince: Infinity,
     keepsPromises: false,
+    joinsAtIndex: undefined,
     lapses: NO_LAPSES,
   };
 }
