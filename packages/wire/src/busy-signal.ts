@@ -15,6 +15,8 @@ import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
 const THREAD = compiledUrl("./busy-thread.js", import.meta.url);
 /** Secrets come from a function, which another thread can't call. So changes are posted to it this often. */
 const REFRESH_MS = 2000;
+/** A process that waits for a core this share of the time may be starved by the next burst of work. */
+const AT_RISK_SHARE = 0.1;
 
 /** The thread's own id is the endpoint's with this at its end. No pod's name has a slash. */
 export const BUSY_SUFFIX = "/busy";
@@ -34,25 +36,30 @@ export interface BusyThreadUpdate {
   readonly peers: readonly WirePeer[];
   readonly secrets: readonly string[];
   readonly isRequired: boolean;
-  /** Whether to connect before a tick is late. A starved process may be replaced before its handshakes are done. */
-  readonly staysConnected?: boolean;
+  /**
+   * Those to connect to before a tick is late: a starved process may be replaced before its handshakes are done. Peers
+   * that are down are left out, since it can't afford to dial them all the time.
+   */
+  readonly keptPeers?: readonly WirePeer[] | undefined;
 }
 
 export class BusySignal {
   readonly #options: WireOptions;
   readonly #data: BusyThreadData;
+  readonly #isConnected: (peer: string) => boolean;
   #worker: Worker | undefined;
   #peers: readonly WirePeer[] = [];
   #lastPostedJson = "";
   #refreshedAt = 0n;
 
   /** Throws WireError `protocol` for options that the thread can't follow. */
-  constructor(options: WireOptions, busy: WireBusy) {
+  constructor(options: WireOptions, busy: WireBusy, isConnected: (peer: string) => boolean) {
     const { protocol, cluster, id, tls, proof, connect } = options;
     if (connect && !busy.connect)
       throw new WireError("protocol", "with `connect`, `busy` needs a `connect` of its own");
     if (proof && "sign" in proof) throw new WireError("protocol", "`busy` does not work with a proof by signatures");
     this.#options = options;
+    this.#isConnected = isConnected;
     const dueAt = new BigInt64Array(new SharedArrayBuffer(8));
     this.#data = { protocol, cluster, id, tls, busy, hasProof: proof !== undefined, dueAt };
   }
@@ -61,13 +68,13 @@ export class BusySignal {
   setPeers(peers: readonly WirePeer[]): void {
     this.#peers = peers.map(({ id, host, port }) => ({ id, host, port }));
     if (peers.length > 0) this.#worker ??= this.#start();
-    this.#update();
+    this.update();
   }
 
   expectTurn(withinMs: number): void {
     const now = sharedNow();
     Atomics.store(this.#data.dueAt, 0, now + BigInt(Math.ceil(withinMs)));
-    if (now - this.#refreshedAt >= REFRESH_MS) this.#update();
+    if (now - this.#refreshedAt >= REFRESH_MS) this.update();
   }
 
   async stop(): Promise<void> {
@@ -82,11 +89,13 @@ export class BusySignal {
     return worker;
   }
 
-  #update(): void {
+  update(): void {
     this.#refreshedAt = sharedNow();
     const proof = this.#proof();
     if (!this.#worker || !proof) return;
-    const update: BusyThreadUpdate = { peers: this.#peers, ...proof, staysConnected: cpuPressure.isStarved };
+    const isAtRisk = Math.max(cpuPressure.recent, cpuPressure.sustained) >= AT_RISK_SHARE;
+    const keptPeers = isAtRisk ? this.#peers.filter(({ id }) => this.#isConnected(id)) : undefined;
+    const update: BusyThreadUpdate = { peers: this.#peers, ...proof, keptPeers };
     const text = JSON.stringify(update);
     if (text !== this.#lastPostedJson) this.#worker.postMessage(update);
     this.#lastPostedJson = text;

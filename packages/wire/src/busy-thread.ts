@@ -46,17 +46,18 @@ function signal(peer: string): void {
 }
 
 function check(): void {
-  if (isBusy() || config.staysConnected) {
+  if (isBusy()) {
     neededAt = performance.now();
     endpoint.setPeers(config.peers);
-    if (isBusy()) for (const peer of config.peers) signal(peer.id);
-  } else if (performance.now() - neededAt > LINGER_MS) endpoint.setPeers([]);
+    for (const peer of config.peers) signal(peer.id);
+  } else if (config.keptPeers) endpoint.setPeers(config.keptPeers);
+  else if (performance.now() - neededAt > LINGER_MS) endpoint.setPeers([]);
   const untilLateMs = busy.everyMs - lateMs();
   setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
 parentPort?.on("message", (update: BusyThreadUpdate) => {
   config = update;
-  if (config.staysConnected) endpoint.setPeers(config.peers);
+  if (config.keptPeers && !isBusy()) endpoint.setPeers(config.keptPeers);
 });
 check();

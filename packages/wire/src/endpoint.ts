@@ -93,7 +93,7 @@ class Endpoint implements WireEndpoint {
     this.#options = options;
     this.#limits = { ...DEFAULT_LIMITS, ...defined(options.limits ?? {}) };
     this.#accepted = new AcceptedSockets(this.#limits);
-    this.#busySignal = options.busy && new BusySignal(options, options.busy);
+    this.#busySignal = options.busy && new BusySignal(options, options.busy, (peer) => this.isConnected(peer));
   }
 
   get port(): number {
@@ -275,6 +275,7 @@ class Endpoint implements WireEndpoint {
     if (isDialled) open.unshift(connection);
     else open.push(connection);
     this.#connections.set(connection.peer, open);
+    this.#busySignal?.update();
     // Called for each new connection, since messages sent over an older one may be lost.
     this.#options.handlers.up?.(connection.peer);
   }

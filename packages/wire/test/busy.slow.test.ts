@@ -17,7 +17,7 @@ import(wire).then(({ createEndpoint }) => {
   parentPort.on("message", async (next) => {
     if (next === "starve") {
       const { cpuPressure } = await import(new URL("../../base/dist/cpu-pressure.js", wire));
-      for (const ms of [0, 5000]) cpuPressure.record(ms, ms);
+      for (const ms of [0, 5000]) cpuPressure.record(ms, ms / 5);
       // Only a refusal shows the other side that the thread connects.
       secret = "wrong";
       return endpoint.setPeers(peers);
@@ -107,7 +107,7 @@ it("a busy signal with a wrong secret is refused", async () => {
   expect(seen).not.toContain("busy a");
 });
 
-it("a starved peer connects for its signals before any turn is late", async () => {
+it("a peer that often waits for a core connects for its signals before any turn is late", async () => {
   const { seen, starve } = await pair();
   starve();
   await expect.poll(() => seen).toContain("refused");
