@@ -12,8 +12,8 @@ import { storedValue } from "../src/store/value.ts";
 
 const value = storedValue(Buffer.from("1"));
 
-async function open(dir: string, writeDelayMs = 1e9) {
-  const store = await openStore({ dir, writeDelayMs });
+async function open(dir: string, options = {}) {
+  const store = await openStore({ dir, writeDelayMs: 1e9, ...options });
   onTestFinished(async () => {
     await store.close();
     rmSync(dir, { recursive: true });
@@ -53,7 +53,7 @@ it.each([
   ["a large hash that keeps changing", 10, setField, Infinity],
   ["a large hash that changes for three delays", 4, setField, 3],
 ])("the background flush of %s begins after %i times writeDelayMs", async (_, expected, change, busyDelays) => {
-  const store = await open(mkdtempSync(join(tmpdir(), "kvstore-flush-")), 500);
+  const store = await open(mkdtempSync(join(tmpdir(), "kvstore-flush-")), { writeDelayMs: 500 });
   const write = vi.spyOn(LmdbWriter.prototype, "write");
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => {
@@ -72,4 +72,20 @@ it.each([
     vi.advanceTimersByTime(500);
   }
   expect(delays).toBe(expected);
+});
+
+it("the thread that starts with a store serves it while it catches up, and afterwards", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "kvstore-flush-"));
+  const store = await open(dir, { startsWriter: true });
+  const onWorker = vi.fn();
+  process.on("worker", onWorker);
+  onTestFinished(() => void process.off("worker", onWorker));
+  store.apply([{ epoch: 1, index: 1, command: encodeEntry(Date.now() - 60_000, [operation("put", "a", value)]) }]);
+  await store.flush();
+  const later = performance.now() + 60_000;
+  using _ = vi.spyOn(performance, "now").mockReturnValue(later);
+  store.apply([{ epoch: 1, index: 2, command: encodeEntry(Date.now(), [operation("put", "b", value)]) }]);
+  await store.flush();
+  expect(store.reader().get(Buffer.from("b"))).toEqual(value);
+  expect(onWorker).not.toHaveBeenCalled();
 });

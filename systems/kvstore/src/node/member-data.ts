@@ -1,6 +1,7 @@
 /** A member's data: its store and its log, under the guard that takes them out of service and repairs them. */
 
 import { join } from "node:path";
+import { isStarvedSinceStart } from "@coracle/base/cpu-pressure";
 import { createPace, damageIn } from "@coracle/base/integrity";
 import { type DataGuard, guardData, LeaseLogError, type MemberLog } from "@coracle/lease-log";
 import { type HealthServer, type IntegrityMonitor, logSink, monitorIntegrity, privateFolder } from "@coracle/pod";
@@ -100,6 +101,8 @@ async function openStoreAndLog(
     disk,
     now: () => log?.time().nowMs ?? Date.now(),
     warn: logger.warn.bind(logger),
+    // That takes a starved member seconds, and in a rollout it may have to lead as soon as it is ready.
+    startsWriter: isStarvedSinceStart(),
     onWriteFailure: () => {
       if (!hasWriteFailed) void restartUnlessDamaged(store, restart);
       hasWriteFailed = true;

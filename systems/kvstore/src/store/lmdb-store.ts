@@ -467,6 +467,17 @@ export class LmdbStore implements Store {
     }
   }
 
+  startWriter(): Promise<void> {
+    return new Promise((resolve) =>
+      this.#writeBehind.interpose((afterWrite) =>
+        this.#writer.warmUp(() => {
+          afterWrite();
+          resolve();
+        }),
+      ),
+    );
+  }
+
   async flush(): Promise<void> {
     await this.#writeBehind.drain();
     await this.#lmdb.flush();

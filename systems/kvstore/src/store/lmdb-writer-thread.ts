@@ -35,9 +35,11 @@ let copy: LmdbCopy | undefined;
 
 port.on("message", (task: Task) => {
   if (task === "close") void Promise.all([copy?.close(), lmdb.close()]).then(() => port.close());
+  else if (task === "ping") answer({});
+  else if (task === "lower-priority") lowerThreadPriority();
   else answer(perform(task));
   // Only once this function has returned is the task garbage.
-  if (task !== "close" && "changes" in task) setImmediate(reportGarbage, sizeOf(task));
+  if (typeof task === "object" && "changes" in task) setImmediate(reportGarbage, sizeOf(task));
 });
 
 const sizeOf = ({ changes }: CommitTask): number =>

@@ -5,7 +5,8 @@
  *
  * The thread has a low priority, so that it takes no time from the thread that serves clients. But bulk writes can
  * outpace it. Then all writers wait for it, ten times as long on a busy machine because of that priority. A thread may
- * not raise its own priority, so `raisePriority` replaces it for a while with an "urgent" one of normal priority.
+ * not raise its own priority, so `raisePriority` replaces it with an "urgent" one of normal priority. That one lowers its
+ * own later, since starting a thread costs a third of a second of CPU time.
  */
 
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
@@ -57,7 +58,7 @@ export interface CopyTask {
 /** `cursor` is set during a compaction. */
 export type WriteTask = (CommitTask | IndexTask | SweepTask | CopyTask) & { readonly cursor?: CopyCursor | undefined };
 
-export type Task = WriteTask | "close";
+export type Task = WriteTask | "ping" | "lower-priority" | "close";
 
 export interface ThreadData {
   readonly dir: string;
@@ -86,7 +87,7 @@ interface Thread {
   /** How many answers the thread has given. */
   readonly answered: Int32Array;
   readonly ended: Promise<void>;
-  readonly isUrgent: boolean;
+  isUrgent: boolean;
 }
 
 type WriteCallback = (failure: KvStoreError | undefined) => void;
@@ -136,19 +137,32 @@ export class LmdbWriter {
    * a copy of the changes.
    */
   write(task: CommitTask | IndexTask | SweepTask | CopyTask, done: WriteCallback): void {
+    const port = this.#begin(done);
+    const cursor = this.#cursor;
+    if ("changes" in task) this.#postCopy(port, { ...task, cursor });
+    else port.postMessage({ ...task, cursor } satisfies Task);
+  }
+
+  /** Starts the thread before the first write, as an urgent one for catching up. A failure is left to that write. */
+  warmUp(done: () => void): void {
+    this.raisePriority();
+    this.#begin(() => done()).postMessage("ping" satisfies Task);
+  }
+
+  #begin(done: WriteCallback): MessagePort {
     this.#writeStartedAt = performance.now();
     const isUrgent = this.#writeStartedAt < this.#urgentUntil;
-    if (this.#thread?.isUrgent !== isUrgent) this.#retire();
+    if (isUrgent && !this.#thread?.isUrgent) this.#retire();
     this.#thread ??= this.#start(isUrgent);
+    if (this.#thread.isUrgent && !isUrgent) this.#thread.port.postMessage("lower-priority" satisfies Task);
+    this.#thread.isUrgent = isUrgent;
     // Keep the process alive until the write is done.
     this.#thread.port.ref();
     this.#thread.worker.ref();
     this.#done = done;
     if (busyWriters.size === 0) process.prependListener("exit", finishAll);
     busyWriters.add(this);
-    const cursor = this.#cursor;
-    if ("changes" in task) this.#postCopy(this.#thread.port, { ...task, cursor });
-    else this.#thread.port.postMessage({ ...task, cursor } satisfies Task);
+    return this.#thread.port;
   }
 
   get #cursor(): CopyCursor | undefined {

@@ -139,6 +139,8 @@ export interface StoreOptions extends DamageOptions {
   /** What the disk allows. Default: no limits. */
   readonly disk?: Pick<DiskGuard, "maxChanges" | "maxChangeBytes" | "isWaiting">;
   readonly warn?: Warn;
+  /** Whether opening waits until the writing thread runs. Otherwise the first write starts it. */
+  readonly startsWriter?: boolean;
   /** Called whenever changes can't be written, for another reason than a full disk or known damage. */
   readonly onWriteFailure?: () => void;
 }
@@ -159,7 +161,9 @@ export async function openStore(options: StoreOptions): Promise<Store> {
     await removeIncoming(dir);
     const { lmdb, closed } = await openChecked(dir, options);
     try {
-      return new LmdbStore(lmdb, () => closed().finally(unlock), options);
+      const store = new LmdbStore(lmdb, () => closed().finally(unlock), options);
+      if (options.startsWriter) await store.startWriter();
+      return store;
     } catch (error) {
       // lmdb would hand the same environment to whoever opens this path next, also after a repair.
       await lmdb.close();
