@@ -1,5 +1,5 @@
 /**
- * Writes to members that each have a CPU quota: kvstore beside Valkey, and whitewater beside etcd.
+ * Writes to members that each have a CPU quota: kvstore beside Valkey, whitewater beside etcd, and mojave.
  *
  *     npm run bench -- busy-node [--cores 0.1,0.5] [--only kvstore] [--phases patient,timeouts,switchover]
  *         [--clients 200] [--seconds 30]
@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { limitCpu, root } from "@coracle/testing";
 import { runClients } from "./busy-node/clients.ts";
 import { type Contender, etcd, kvstore, kvstoreBehindService, valkey, whitewater } from "./busy-node/contenders.ts";
+import { mojave } from "./busy-node/mojave.ts";
 import { defer, withCleanup } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, threadCpuMicros } from "./harness/processes.ts";
@@ -42,6 +43,7 @@ const CONTENDERS: Record<string, () => Promise<Contender>> = {
   etcd,
   whitewater: () => whitewater(root),
   ...(BASELINE && { "baseline whitewater": () => whitewater(BASELINE) }),
+  mojave: () => mojave(clients),
 };
 
 /** Returns a function that gives the CPU time since now of the member that has used most. */
@@ -95,7 +97,7 @@ await benchmark(async () => {
         for (const phase of options.phases.split(",")) rows.push(await runPhase(name, contender, cores, phase));
       });
   return [
-    `Three members, each with its own quota and no warm-up. ${clients} clients have one write under way each, for ${seconds} s in a phase; at kvstore and Valkey, half of them a script of two lines. Patient clients wait. The others give up after a second, and connect again.`,
+    `Three members (two of mojave), each with its own quota and no warm-up. ${clients} clients have one write under way each, for ${seconds} s in a phase; at kvstore and Valkey, half of them a script of two lines. Patient clients wait. The others give up after a second, and connect again.`,
     "Valkey runs with `appendfsync always`, and does not wait for its replicas. CPU time is that of the busiest member, with the share of its main thread.",
     table(HEAD, rows),
   ];

@@ -8,23 +8,19 @@
  */
 
 import { once } from "node:events";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { eventually, freePort, root } from "@coracle/testing";
-import { type DevelopmentAccount, randomAccounts, toHex } from "../packages/evm/dist/index.js";
+import { eventually, freePort } from "@coracle/testing";
+import { randomAccounts, toHex } from "../packages/evm/dist/index.js";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, pluck } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
 import { processTree, residentMb, startProcess } from "./harness/processes.ts";
 import { benchmark, spread, table } from "./harness/report.ts";
-import { type BenchCluster, podProcesses, startBenchCluster } from "./parts/cluster.ts";
 import { ask } from "./parts/ethereum.js";
-import { idlePercent, sendAll, signTransfer, signTransfers, WINDOW } from "./parts/transfers.js";
+import { CHAIN_ID, startRollup, type Target } from "./parts/rollup.ts";
+import { idlePercent, sendAll, signTransfers, WINDOW } from "./parts/transfers.js";
 
 const { transfers, idle, rounds } = parseOptions({ transfers: 20_000, idle: 10, rounds: 3 });
 const PAYERS = 10;
-const CHAIN_ID = 1729n;
-const COIN = 10n ** 18n;
 /** For each payer. Together they are more than the 7,142 transfers of a full block, and fit into the pool. */
 const WIDE_WINDOW = 900;
 
@@ -33,12 +29,6 @@ const payers = randomAccounts(PAYERS);
 const signed = signTransfers(payers, 2.5 * transfers, CHAIN_ID);
 const firstCount = Math.ceil(transfers / PAYERS);
 
-/** A server to measure, on which the payers have coins, and its processes. */
-interface Target {
-  readonly url: string;
-  readonly pids: readonly number[];
-}
-
 async function measure({ url, pids }: Target) {
   const idleCpu = await idlePercent(pids, idle);
   const idleMb = pids.reduce((sum, pid) => sum + residentMb(pid), 0);
@@ -46,40 +36,6 @@ async function measure({ url, pids }: Target) {
   const usual = await sendAll([url], pids, first);
   const wide = await sendAll([url], pids, rest, WIDE_WINDOW);
   return { idleCpu, idleMb, ...usual, widePerSecond: wide.perSecond, wideMicros: wide.micros };
-}
-
-/** Resolves with the leader's name once there are `count` sequencers, all in sync. */
-async function waitForLeader(kubectl: BenchCluster["kubectl"], count: number): Promise<string> {
-  const holder = ["--ignore-not-found", "-o", "jsonpath={.spec.holderIdentity}"];
-  for (;;) {
-    const pods = (await kubectl("get", "pods", "-l", "app=mojave-sequencer", "-o", "name")).split("\n").filter(Boolean);
-    const leader = await kubectl("get", "lease", "sequencer-leader", ...holder);
-    if (leader && pods.length === count) {
-      const members = JSON.parse(await kubectl("exec", leader, "--", "mojave-sequencer", "members", "--json"));
-      if (members.filter(({ isInSync }: { isInSync: boolean }) => isInSync).length === count) return leader;
-    }
-    await sleep(500);
-  }
-}
-
-async function startRollup(count: number): Promise<Target> {
-  const cluster = await startBenchCluster({});
-  const kubectl = (...args: string[]) => cluster.kubectl("-n", "1sixtech", ...args);
-  for (const file of ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"])
-    await kubectl("apply", "-f", join(root, `systems/mojave/k8s/${file}.yaml`));
-  await kubectl("scale", "statefulset/mojave-sequencer-deployment", `--replicas=${count}`);
-  const leader = await waitForLeader(kubectl, count);
-  // Each `pay` waits for a block, so one account is paid, and passes the coins on.
-  const bank = randomAccounts(1)[0] as DevelopmentAccount;
-  await kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(bank.address), String(100 * PAYERS + 1));
-  const ip = await kubectl("get", "pod", leader, "-o", "jsonpath={.status.podIP}");
-  const pids = podProcesses(cluster, ([program = ""]) => program.endsWith("mojave-sequencer.js"));
-  const url = `http://${ip}:18545`;
-  const funds = payers.map(({ address }, nonce) =>
-    signTransfer(bank, nonce, CHAIN_ID, { to: address, value: 100n * COIN }),
-  );
-  await sendAll([url], pids, [funds]);
-  return { url, pids };
 }
 
 async function startAnvil(): Promise<Target> {
@@ -96,8 +52,8 @@ async function startAnvil(): Promise<Target> {
 }
 
 const CONTENDERS = [
-  { name: "two in sync", start: () => startRollup(2) },
-  { name: "one alone", start: () => startRollup(1) },
+  { name: "two in sync", start: () => startRollup(2, payers) },
+  { name: "one alone", start: () => startRollup(1, payers) },
   { name: "anvil", start: startAnvil },
 ];
 

@@ -1,4 +1,7 @@
+import { throttleConnections } from "@coracle/base/accept";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import type { Backend } from "../backend.ts";
+import { Admission } from "./admission.ts";
 import { CallStats } from "./call-stats.ts";
 import { type Context, openContext } from "./context.ts";
 import { type RpcLimits, resolveLimits } from "./limits.ts";
@@ -49,6 +52,7 @@ export async function serveOnThisThread(
   const limits = resolveLimits(options.limits);
   const shared = openContext(backend, limits);
   const queries = new Queries(shared);
+  const admission = new Admission({ isStarved: () => cpuPressure.isStarved, onOverload: throttleConnections });
   const newest = followHeight(backend);
   const serving = {
     limits,
@@ -61,7 +65,7 @@ export async function serveOnThisThread(
   const open = (port: PortOptions | undefined) => {
     if (!port) return undefined;
     const names = port.api ?? options.api;
-    const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, callStats);
+    const handle = handlerOf({ ...shared, api: names && new Set(names) }, queries, admission, callStats);
     return listen(port, { ...serving, dispatch: createDispatch(handle, limits, { requestMemory, groupCommit }) });
   };
   const close = async () => {
@@ -81,18 +85,18 @@ export async function serveOnThisThread(
   return { http, ws, stop: async () => void (await Promise.all([close(), http?.close(), ws?.close()])) };
 }
 
-function handlerOf(shared: Context, queries: Queries, callStats: CallStats): Handler<Client> {
+function handlerOf(shared: Context, queries: Queries, admission: Admission, callStats: CallStats): Handler<Client> {
   const { api, backend } = shared;
   const overHttp: Context = { ...shared, query: (name, params) => queries.answer(name, params) };
   // A custom method may replace a query and have side effects, so it must not be retried on the query thread.
   const customNames = new Set([...Object.keys(backend.methods ?? {}), ...(backend.extension?.methods ?? [])]);
   const servedQueries = new Set([...queryMethods].filter((name) => isServed(api, name) && !customNames.has(name)));
   return (name, params, client, isGone) =>
-    callStats.count(name, () =>
-      servedQueries.has(name)
-        ? queries.answer(name, params, isGone)
-        : callMethod(client ? { ...overHttp, client } : overHttp, api, name, params),
-    );
+    callStats.count(name, () => {
+      if (servedQueries.has(name)) return queries.answer(name, params, isGone);
+      const call = () => callMethod(client ? { ...overHttp, client } : overHttp, api, name, params);
+      return name === "eth_sendRawTransaction" ? admission.run(call, isGone) : call();
+    });
 }
 
 /** Caches the height, so that it is read once per block and not for each answer. */

@@ -1,6 +1,7 @@
 /** The thread that `serveRpc` starts. It loads large modules last, so that after a crash it answers 503 early. */
 import { setTimeout as wait } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import type { Backend } from "../backend.ts";
 import { CallStats } from "./call-stats.ts";
 import type { RpcServer, ServeOptions } from "./serve.ts";
@@ -17,6 +18,9 @@ interface BackendModule {
 const { module, data, options, restartDelayMs, heartbeatMs } = workerData as ThreadData;
 const port = parentPort!;
 const notify = (message: FromThread) => port.postMessage(message);
+
+// Each thread has an instance of its own. This one ends with the thread.
+cpuPressure.watch(new AbortController().signal);
 
 const callStats = new CallStats();
 let server: RpcServer | undefined;
