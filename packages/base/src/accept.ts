@@ -6,38 +6,31 @@
  * after that has left and connected again, and never recovers. So:
  *
  * 1. Connections are gathered before they are set up. Those turns are short, and the first requests share a commit.
- * 2. If the kernel's queue still does not empty, it is cut to what the server takes in `MAX_WAIT_MS`. Further clients
- *    wait in `connect`. They have sent nothing, so giving up there costs the server nothing.
+ * 2. If clients give up in the kernel's queue, it is shortened (listen-queue.ts). Further clients wait outside, where
+ *    giving up costs the server nothing.
  * 3. Meanwhile V8's compiler gives way, so that the clients that are in get their answers in time, and stay.
  *
  * Dropping old connections, or serving the newest first, would be wrong: a client that has given up can't be told from
  * one that has sent its writes and closed, and expects them to be executed in order.
  */
-import type { Server } from "node:net";
+import type { AddressInfo, Server } from "node:net";
 import { holdBackCompiler, pauseCompiler } from "./compiler.ts";
 import { cpuPressure } from "./cpu-pressure.ts";
+import { backlogFor, FULL_BACKLOG, isQueueAbandoned, type StormSign } from "./listen-queue.ts";
 
-/** The default of Node.js and of Redis. */
-const MAX_BACKLOG = 511;
-const MIN_BACKLOG = 8;
+export { areGivingUp, FULL_BACKLOG } from "./listen-queue.ts";
+
 const MAX_GATHERED = 32;
-/** Well below a second, which is a common timeout, and the time after which TCP repeats an attempt to connect. */
+/** Well below a second, which is a common timeout. */
 const MAX_WAIT_MS = 100;
-/** The queue stands if it has not been empty for this long, and for so many connections. A single pause brings fewer. */
-const STANDING_MS = 250;
-const STANDING_CONNECTIONS = 16;
-/** A short queue doubles after `STANDING_MS`, or after this time if the process is starved. */
-const STARVED_GROWTH_MS = 3000;
-/** With a queue no longer than this, the compiler gives way. */
-const STORM_BACKLOG = 128;
-/** How long a queue stays shortest after `expectStorm`: until a Service has followed a switchover. */
-const EXPECTED_MS = 5000;
-/** After a storm, the queue stays this short while the process waits for a core for such a share of the time. */
-const CAPPED_BACKLOG = 32;
-const CAPPED_SHARE = 0.8;
-
-/** A CPU limit lets a process run ten times a second, so this still admits about 20 connections in that time. */
-const THROTTLED_BACKLOG = 1;
+/** How often a queue that does not empty is looked at, and a short one is reconsidered. */
+const CHECK_MS = 500;
+/** After two looks that found patient clients. With thousands of sockets, each takes milliseconds. */
+const RECHECK_MS = 1500;
+/** Until a Service has followed a switchover. */
+const COMPILER_PAUSE_MS = 5000;
+/** Connections are throttled only in a process that waits for a core for such a share of the time. */
+const THROTTLED_SHARE = 0.8;
 
 const acceptors = new Set<Acceptor>();
 
@@ -58,7 +51,7 @@ export function acceptInBatches(server: Server): void {
   server.on("listening", () => {
     const handle = handleOf(server);
     if (typeof handle?.onconnection !== "function") return;
-    const acceptor = new Acceptor(handle, () => handleOf(server) === handle);
+    const acceptor = new Acceptor(server, handle);
     acceptors.add(acceptor);
     server.once("close", () => acceptors.delete(acceptor));
   });
@@ -66,11 +59,12 @@ export function acceptInBatches(server: Server): void {
 
 /**
  * Shortens the listen queues of this process before a storm comes. By the time that a starved server notices one,
- * hundreds of connections are queued, and it needs ten seconds to get past them.
+ * hundreds of connections are queued, and it needs ten seconds to get past them. Unless clients have begun to give up,
+ * this lasts only a moment.
  */
-export function expectStorm(): void {
-  pauseCompiler(EXPECTED_MS);
-  for (const acceptor of acceptors) acceptor.expectStorm();
+export function expectStorm(hasBegun = false): void {
+  pauseCompiler(COMPILER_PAUSE_MS);
+  for (const acceptor of acceptors) acceptor.notice(hasBegun ? "abandoned" : "expected");
 }
 
 /**
@@ -78,49 +72,50 @@ export function expectStorm(): void {
  * to another: it empties its own queue of connections, with the time that the other needs.
  */
 export function throttleConnections(): void {
-  if (cpuPressure.recent >= CAPPED_SHARE) for (const acceptor of acceptors) acceptor.throttle();
+  if (cpuPressure.recent >= THROTTLED_SHARE) for (const acceptor of acceptors) acceptor.notice("throttled");
+}
+
+/** Whether patient clients have been queued for a while. Each needs a turn, so the caller should keep some turns short. */
+export function areConnectionsWaiting(): boolean {
+  for (const acceptor of acceptors) if (acceptor.isBehind) return true;
+  return false;
 }
 
 class Acceptor {
+  isBehind = false;
   readonly #handle: ListeningHandle;
-  readonly #isOpen: () => boolean;
+  readonly #server: Server;
+  readonly #seenAt = new Map<StormSign, number>();
   readonly #setUp: ListeningHandle["onconnection"];
   readonly #gathered: ClientHandle[] = [];
   #gatheredAt = 0;
   #hasAccepted = false;
   /** Set while each turn brings a connection, which means that the kernel's queue has not been empty. */
-  #streak: { readonly since: number; count: number } | undefined;
-  #growsFrom = 0;
-  #throttledUntil = 0;
-  #growth: NodeJS.Timeout | undefined;
+  #checksAt: number | undefined;
+  #backlog: number | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
-  constructor(handle: ListeningHandle, isOpen: () => boolean) {
+  constructor(server: Server, handle: ListeningHandle) {
+    this.#server = server;
     this.#handle = handle;
-    this.#isOpen = isOpen;
     this.#setUp = handle.onconnection.bind(handle);
     handle.onconnection = this.#onConnection;
+    this.#resize();
   }
 
-  expectStorm(): void {
-    this.#growsFrom = performance.now() + EXPECTED_MS;
-    this.#setBacklog(MIN_BACKLOG);
+  notice(sign: StormSign): void {
+    this.#seenAt.set(sign, performance.now());
+    this.#resize();
   }
 
-  throttle(): void {
-    const wasThrottled = this.#isThrottled;
-    this.#throttledUntil = performance.now() + EXPECTED_MS;
-    if (!wasThrottled) this.#setBacklog(MIN_BACKLOG);
-  }
-
-  get #isThrottled(): boolean {
-    return performance.now() < this.#throttledUntil;
+  get #isOpen(): boolean {
+    return handleOf(this.#server) === this.#handle;
   }
 
   readonly #onConnection = (status: number, client?: ClientHandle): void => {
     if (!client) return void this.#setUp(status);
-    if (!this.#streak) setImmediate(this.#endTurn);
-    this.#streak ??= { since: performance.now(), count: 0 };
-    this.#streak.count++;
+    if (this.#checksAt === undefined) setImmediate(this.#endTurn);
+    this.#checksAt ??= performance.now() + CHECK_MS;
     this.#hasAccepted = true;
     if (this.#gathered.push(client) === 1) this.#gatheredAt = performance.now();
   };
@@ -130,39 +125,36 @@ class Acceptor {
     this.#hasAccepted = false;
     const isDue = this.#gathered.length >= MAX_GATHERED || performance.now() - this.#gatheredAt >= MAX_WAIT_MS;
     if (isEmpty || isDue) this.#release();
-    this.#shortenIfStanding();
-    if (isEmpty) this.#streak = undefined;
-    else setImmediate(this.#endTurn);
+    if (isEmpty) {
+      this.#checksAt = undefined;
+      this.isBehind = false;
+    } else {
+      this.#checkQueue();
+      setImmediate(this.#endTurn);
+    }
   };
 
   #release(): void {
     for (const client of this.#gathered.splice(0))
-      if (this.#isOpen()) this.#setUp(0, client);
+      if (this.#isOpen) this.#setUp(0, client);
       else client.close();
   }
 
-  #shortenIfStanding(): void {
-    if (!this.#streak || this.#streak.count < STANDING_CONNECTIONS) return;
-    const now = performance.now();
-    const elapsedMs = now - this.#streak.since;
-    if (elapsedMs < STANDING_MS) return;
-    this.#setBacklog(Math.floor((this.#streak.count * MAX_WAIT_MS) / elapsedMs));
-    this.#streak = { since: now, count: 0 };
+  #checkQueue(): void {
+    if (!this.#isOpen || performance.now() < (this.#checksAt ?? 0)) return;
+    const address = this.#server.address() as AddressInfo | string;
+    if (typeof address !== "string" && isQueueAbandoned(address)) this.notice("abandoned");
+    this.#checksAt = performance.now() + (this.isBehind ? RECHECK_MS : CHECK_MS);
+    this.isBehind = this.#backlog === FULL_BACKLOG;
   }
 
-  #setBacklog(wanted: number): void {
-    const backlog = Math.max(MIN_BACKLOG, Math.min(wanted, MAX_BACKLOG));
-    const isCapped = cpuPressure.recent >= CAPPED_SHARE;
-    const cap = isCapped ? CAPPED_BACKLOG : MAX_BACKLOG;
+  #resize(): void {
+    const backlog = backlogFor(this.#seenAt, performance.now(), cpuPressure.isStarved);
     // Listening again changes only the length. Connections that are in the queue stay there.
-    if (this.#isOpen()) this.#handle.listen(this.#isThrottled ? THROTTLED_BACKLOG : Math.min(backlog, cap));
-    holdBackCompiler(this, backlog <= STORM_BACKLOG);
-    clearInterval(this.#growth);
-    if (backlog === MAX_BACKLOG && !isCapped && !this.#isThrottled) return;
-    const dueAt = performance.now() + STARVED_GROWTH_MS;
-    this.#growth = setInterval(() => {
-      if (performance.now() < this.#growsFrom || this.#isThrottled) return;
-      if (performance.now() >= dueAt || !(cpuPressure.isStarved || this.#streak)) this.#setBacklog(2 * backlog);
-    }, STANDING_MS).unref();
+    if (this.#isOpen && backlog !== this.#backlog) this.#handle.listen(backlog);
+    this.#backlog = backlog;
+    holdBackCompiler(this, backlog < FULL_BACKLOG);
+    clearTimeout(this.#timer);
+    if (backlog < FULL_BACKLOG) this.#timer = setTimeout(() => this.#resize(), CHECK_MS).unref();
   }
 }

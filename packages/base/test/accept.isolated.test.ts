@@ -11,12 +11,13 @@ async function start(onSocket: (socket: Socket) => void) {
   acceptInBatches(server);
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
-  /** Each client sends its number and closes. All are in the kernel's queue before the server's next turn. */
-  const storm = (count: number) =>
+  /** Each client sends its number and closes, unless it is patient. All are in the kernel's queue before the server's next turn. */
+  const storm = (count: number, isPatient = false) =>
     Promise.all(
       Array.from({ length: count }, (_, n) => {
         const client = connect(server.address().port, "127.0.0.1").on("error", () => {});
-        return new Promise((resolve) => client.resume().end(`${n}`).on("close", resolve));
+        client[isPatient ? "write" : "end"](`${n}`);
+        return new Promise((resolve) => client.resume().on("close", resolve));
       }),
     );
   return { server, storm, listen: vi.spyOn(server._handle, "listen") };
@@ -58,28 +59,37 @@ it("gathers for no longer than a tenth of a second if turns are long", async () 
   await closed;
 });
 
-it("shortens the kernel's queue and holds back the compiler while connections wait long", async () => {
+const onLinux = it.runIf(process.platform === "linux");
+
+onLinux("shortens the kernel's queue and holds back the compiler if clients give up there", async () => {
   vi.spyOn(process, "execArgv", "get").mockReturnValue([]);
   const { storm, listen } = await start(() => vi.advanceTimersByTime(20));
-  await storm(32);
+  await storm(50);
   expect(listen.mock.calls).toEqual([[8]]);
   expect(listen).toHaveLastReturnedWith(0);
   vi.runAllTimers();
-  expect(listen.mock.calls.flat()).toEqual([8, 16, 32, 64, 128, 256, 511]);
+  expect(listen.mock.calls.flat()).toEqual([8, 4096]);
   const [held, restored] = setFlagsFromString.mock.calls.map(([flag]) => Number(flag.split("=")[1]));
   expect(held).toBeGreaterThan(restored);
   await storm(1);
 });
 
-it("keeps the queue short after a storm for as long as the process hardly gets a core", async () => {
+onLinux("returns to a long queue once no client gives up, even if the process stays starved", async () => {
   const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
   const { storm, listen } = await start(() => vi.advanceTimersByTime(20));
-  await storm(32);
-  vi.advanceTimersByTime(60_000);
-  expect(Math.max(...listen.mock.calls.flat())).toBe(32);
+  await storm(50);
+  vi.advanceTimersByTime(21_000);
   pressure.mockRestore();
-  vi.runAllTimers();
-  expect(listen).toHaveBeenLastCalledWith(511);
+  expect(listen.mock.calls.flat()).toEqual([8, 32, 4096]);
+});
+
+it("keeps the queue long for clients that wait for one answer and then close, and a few that give up", async () => {
+  const { storm, listen } = await start((socket) => {
+    vi.advanceTimersByTime(20);
+    socket.on("error", () => {}).end("answer");
+  });
+  await Promise.all([storm(100, true), storm(5)]);
+  expect(listen).not.toHaveBeenCalled();
 });
 
 it("shortens the queue and pauses the compiler before an expected storm, and restores both if none comes", async () => {
@@ -88,11 +98,11 @@ it("shortens the queue and pauses the compiler before an expected storm, and res
   const switches = () => setFlagsFromString.mock.calls.flat().filter((flag) => !flag.includes("="));
   const expected = process.versions.node.startsWith("20.") ? ["--no-turbofan", "--turbofan"] : [];
   expectStorm();
-  vi.advanceTimersByTime(4000);
+  vi.advanceTimersByTime(2000);
   expect(listen.mock.calls).toEqual([[8]]);
   expect(switches()).toEqual(expected.slice(0, 1));
   vi.runAllTimers();
-  expect(listen).toHaveBeenLastCalledWith(511);
+  expect(listen).toHaveBeenLastCalledWith(4096);
   expect(switches()).toEqual(expected);
 });
 
@@ -108,7 +118,7 @@ it("throttles connections only if the process hardly gets a core, and only while
   expect(listen.mock.calls).toEqual([[1]]);
   pressure.mockRestore();
   vi.runAllTimers();
-  expect(listen).toHaveBeenLastCalledWith(511);
+  expect(listen).toHaveBeenLastCalledWith(4096);
 });
 
 it("leaves the queue alone after a pause in which only a few clients came", async () => {

@@ -1,5 +1,6 @@
 /** Proxies the TCP connections of one Service port to its endpoints. */
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { FULL_BACKLOG } from "@coracle/base/accept";
 import { isLoopback } from "../addresses.ts";
 import type { Address } from "../socket-address.ts";
 import { abandonWithClient } from "./abandon.ts";
@@ -66,7 +67,7 @@ export class TcpPort {
     const server: Server = createServer(options, (client) => this.#accept(client, at));
     let isClosed = false;
     server.on("error", refused);
-    server.listen({ host: at.address, port: at.port, exclusive: true }, () => {
+    server.listen({ host: at.address, port: at.port, exclusive: true, backlog: FULL_BACKLOG }, () => {
       // `close` does not stop a server that is about to listen, so close it again here.
       if (isClosed) server.close();
       else listening();

@@ -1,0 +1,65 @@
+/**
+ * How long the kernel's queue of connections should be.
+ *
+ * For clients that wait, long: one that meets a full queue falls into TCP's backoff, with SYN cookies even after its
+ * `connect` has returned, and may stay there for minutes. For clients that give up, short: otherwise a starved server
+ * reaches each only after it has left and connected again. So the queue is short only for a limited time after a sign.
+ */
+import { closeSync, openSync, readSync } from "node:fs";
+
+/** Linux's default for `net.core.somaxconn`, which bounds it. */
+export const FULL_BACKLOG = 4096;
+
+/** `expected`: clients are about to be kept waiting. `abandoned`: they give up. `throttled`: they do so further in. */
+export type StormSign = "expected" | "abandoned" | "throttled";
+
+/** The first row that applies counts. */
+const LIMITS: readonly { sign: StormSign; forMs: number; ifStarved?: true; backlog: number }[] = [
+  // A CPU limit lets a process run ten times a second, so this still admits about 20 connections in that time.
+  { sign: "throttled", forMs: 5000, backlog: 1 },
+  { sign: "expected", forMs: 3000, backlog: 8 },
+  { sign: "abandoned", forMs: 1000, backlog: 8 },
+  { sign: "abandoned", forMs: 8000, ifStarved: true, backlog: 8 },
+  { sign: "abandoned", forMs: 20_000, ifStarved: true, backlog: 32 },
+  { sign: "throttled", forMs: 20_000, ifStarved: true, backlog: 32 },
+];
+
+export const backlogFor = (seenAt: ReadonlyMap<StormSign, number>, now: number, isStarved: boolean): number =>
+  LIMITS.find(
+    ({ sign, forMs, ifStarved }) => now - (seenAt.get(sign) ?? -Infinity) < forMs && (isStarved || !ifStarved),
+  )?.backlog ?? FULL_BACKLOG;
+
+/** A few impatient clients, or a load balancer's checks, must not keep all others out. */
+export const areGivingUp = (leftCount: number, totalCount: number): boolean => leftCount >= Math.max(8, totalCount / 4);
+
+const [ESTABLISHED, CLOSE_WAIT] = ["01", "08"];
+/** About 3,500 sockets. The table is in the order of a hash, so its beginning is a fair sample. */
+const MAX_TABLE_BYTES = 512 * 1024;
+
+/**
+ * Whether many clients have closed their connections before these were accepted. A client that connects for each
+ * request does not count, since it waits for its answer. False if the system does not tell.
+ */
+export function isQueueAbandoned({ port, family }: { readonly port: number; readonly family: string }): boolean {
+  const hexPort = port.toString(16).toUpperCase().padStart(4, "0");
+  // The local port, the peer, the state, five other columns, and the inode, which is 0 until `accept`.
+  const queued = new RegExp(`:${hexPort} \\S+ (${ESTABLISHED}|${CLOSE_WAIT})(?: +\\S+){5} 0 `, "g");
+  const states = [...readTable(family === "IPv6" ? "tcp6" : "tcp").matchAll(queued)].map(([, state]) => state);
+  return areGivingUp(states.filter((state) => state === CLOSE_WAIT).length, states.length);
+}
+
+function readTable(name: string): string {
+  const table = Buffer.allocUnsafe(MAX_TABLE_BYTES);
+  let file: number | undefined;
+  try {
+    file = openSync(`/proc/net/${name}`, "r");
+    let length = 0;
+    for (let count = 1; count > 0 && length < table.length; length += count)
+      count = readSync(file, table, length, table.length - length, null);
+    return table.toString("latin1", 0, length);
+  } catch {
+    return "";
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
