@@ -5,11 +5,12 @@
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import { callOnce, type Target } from "../client/client.ts";
+import { callOnce, followRedirects, type Target } from "../client/client.ts";
 import { readStatus } from "../client/status.ts";
 import { KvStoreError } from "../errors.ts";
 import { primaryTarget, readLayout } from "../find-shards.ts";
 import { ImportClient } from "../migration/import-client.ts";
+import { PROBE_NAME } from "../server/switchover/probe-name.ts";
 import { hasSlot, slotOf } from "../shards/slot.ts";
 
 export interface SwitchoverResult {
@@ -35,8 +36,13 @@ export async function switchover(contacted: Target, to: string | undefined, shar
   await using importer = new ImportClient(target, found, undefined, { retryMs: 0 });
   // During a migration, clients can't write. The follower's writes are what pauses.
   const removeNote = async (name: string) => importer.note((await importer.status()).record?.id ?? "", name, "");
+  // On one connection: the wait of a new one at a busy member is no pause of writes.
+  const keepDeleting = (name: string, repeat: Repeat) =>
+    followRedirects({ ...target, clientName: PROBE_NAME }, (client) => repeat(() => client.call("DEL", name)));
   const prober =
-    key === undefined ? undefined : probe(() => (isImporting ? removeNote(key) : callOnce(target, "DEL", key)));
+    key === undefined
+      ? undefined
+      : probe((repeat) => (isImporting ? repeat(() => removeNote(key)) : keepDeleting(key, repeat)));
   try {
     await prober?.succeeded();
     await callOnce(target, "FAILOVER", ...(to === undefined ? [] : ["TO", to])).catch(ignoreConnectionError);
@@ -64,13 +70,16 @@ async function findGroup(
   return { target: primaryTarget(target, found), shard: found.shard, key };
 }
 
-/** Repeats a write, which goes to whichever member is the primary. */
-function probe(write: () => Promise<unknown>) {
+/** Repeats a write until it fails, or the probe stops. */
+type Repeat = (write: () => Promise<unknown>) => Promise<void>;
+
+/** `run` writes to whichever member is the primary. It is called again after a failure. */
+function probe(run: (repeat: Repeat) => Promise<void>) {
   const waiting: (() => void)[] = [];
   let isStopping = false;
   let lastSuccessAt: number | undefined;
   let longestGapMs = 0;
-  const writeOnce = async (): Promise<void> => {
+  const writeOnce = async (write: () => Promise<unknown>): Promise<void> => {
     // Only a write that was sent after `succeeded` was called proves that writes work now.
     const waiters = waiting.splice(0);
     try {
@@ -79,15 +88,16 @@ function probe(write: () => Promise<unknown>) {
       longestGapMs = Math.max(longestGapMs, now - (lastSuccessAt ?? now));
       lastSuccessAt = now;
       for (const resolve of waiters) resolve();
-    } catch {
+    } catch (error) {
       waiting.unshift(...waiters);
+      throw error;
     }
   };
+  const repeat: Repeat = async (write) => {
+    for (; !isStopping; await delay(PROBE_MS)) await writeOnce(write);
+  };
   const loop = (async () => {
-    while (!isStopping) {
-      await writeOnce();
-      await delay(PROBE_MS);
-    }
+    while (!isStopping) await run(repeat).catch(() => delay(PROBE_MS));
   })();
   return {
     succeeded: () => within(MAX_WAIT_MS, new Promise<void>((resolve) => void waiting.push(resolve))),

@@ -187,9 +187,14 @@ export class Connection implements MovableConnection {
     if (this.#isRunning) this.#readAhead(chunk);
     else {
       this.#input.push(chunk);
-      this.#run();
+      this.#isRunning = true;
+      // A relay ends soon, so it must not wait behind the clients that have left it already.
+      if (this.session.client.isRelayed) this.#run();
+      else this.session.server.runQueue.run(this.#start);
     }
   }
+
+  readonly #start = (): void => this.#run();
 
   #countInput(): void {
     if (!this.#socket.destroyed && this.session.server.inputBudget.update(this))

@@ -7,6 +7,7 @@ import { totalmem } from "node:os";
 import { residentBytes } from "@coracle/base";
 import { usedBytes } from "../memory.ts";
 import { commandStats, errorStats, latencyStats } from "./info/activity.ts";
+import { cachedSection } from "./info/cache.ts";
 import { type Fields, humanBytes } from "./info/fields.ts";
 import { keyspace } from "./info/keyspace.ts";
 import { replication } from "./info/replication.ts";
@@ -56,7 +57,11 @@ export function infoText(session: Session, names: readonly string[]): string {
   const included = Object.keys(SECTIONS).filter(
     (name) => isAll || (isDefault && !NON_DEFAULT_SECTIONS.has(name)) || names.includes(name),
   );
-  return included.map((name) => section(name, SECTIONS[name]?.(session.server, session) ?? {})).join("\r\n");
+  const { server } = session;
+  const render = (name: string): string => section(name, SECTIONS[name]?.(server, session) ?? {});
+  return included
+    .map((name) => (names.includes(name) ? render(name) : cachedSection(server, name, () => render(name))))
+    .join("\r\n");
 }
 
 function section(name: string, fields: Fields): string {

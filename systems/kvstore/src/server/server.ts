@@ -29,6 +29,7 @@ import type { Passwords } from "./passwords.ts";
 import { Proposer } from "./proposer.ts";
 import { LongReads } from "./reads/long-reads.ts";
 import { rewindStore } from "./rewind.ts";
+import { RunQueue } from "./run-queue.ts";
 import { RuntimeConfig } from "./runtime-config.ts";
 import { ScriptCache } from "./scripts/cache.ts";
 import { Libraries } from "./scripts/libraries.ts";
@@ -294,6 +295,7 @@ function contextOf(
     findCommand,
     proposer,
     maySplitStrings: options.splitStrings ?? true,
+    runQueue: new RunQueue(),
     flusher: new ReplyFlusher(),
     inputBudget: new InputBudget(options.maxInputBytes ?? defaultInputBudgetBytes()),
     outputBudget: new OutputBudget(workLimits.maxBytes / 2, () => {

@@ -15,6 +15,7 @@ import type { OutputBudget } from "../output-budget.ts";
 import type { Passwords } from "../passwords.ts";
 import type { Proposer } from "../proposer.ts";
 import type { LongReads } from "../reads/long-reads.ts";
+import type { RunQueue } from "../run-queue.ts";
 import type { RuntimeConfig } from "../runtime-config.ts";
 import type { ScriptCache } from "../scripts/cache.ts";
 import type { Libraries } from "../scripts/libraries.ts";
@@ -59,6 +60,7 @@ export interface ServerContext {
   readonly proposer: Proposer;
   readonly maySplitStrings: boolean;
   readonly flusher: ReplyFlusher;
+  readonly runQueue: RunQueue;
   readonly inputBudget: InputBudget;
   readonly outputBudget: OutputBudget;
   readonly workLimits: WorkLimits;

@@ -1,13 +1,19 @@
 /**
  * The time after a switchover in which the former primary relays clients. Nothing tells a pod when all nodes have
  * updated a Service, so the first half only waits for that. In the second, connections are closed at harmless moments.
+ *
+ * A slow successor must finish with all relayed clients before any connects again. Otherwise the first bury it, and the
+ * time runs out for the others' replies. So each one's last reply is held back until then.
  */
 import type { Duplex } from "node:stream";
 import { setImmediate as afterInput } from "node:timers/promises";
+import { areGivingUp } from "@coracle/base/accept";
 import { pause } from "@coracle/base/async";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { isSubscribed } from "../session/channels.ts";
 import { type Session, stopMessages } from "../session/session.ts";
 import { saveSession } from "./moved-session.ts";
+import { PROBE_NAME } from "./probe-name.ts";
 import { Relay } from "./relay.ts";
 import type { Tunnel } from "./tunnel.ts";
 
@@ -31,14 +37,22 @@ const CHECK_MS = 50;
 const MIN_RELAY_MS = 1000;
 /** How long a client may take to come back, and so to show that the Service still leads here. */
 const RECONNECT_MS = 500;
-/** For the replies that are due when the time is up. */
-const LAST_REPLIES_MS = 2000;
+/** The successor is slow if this member is starved, or if moving the waiting connections takes so long. */
+const SLOW_MOVE_MS = 1000;
+/** Fewer clients bury nobody. */
+const MIN_HELD_RELAYS = 32;
+/** Last replies are held until no relay has come to rest for this long. The remaining ones are probably blocked. */
+const STALLED_MS = 3000;
+/** While relays still come to rest, a drain lasts up to this much longer. Retiring them would cut transactions. */
+const OVERTIME_MS = 8000;
+/** For the replies that are due when the time is up. A client that loses one may send its write again. */
+const LAST_REPLIES_MS = 5000;
 /**
  * Subscribers go this much later than all others. A worker that loses its subscription may drop all its connections, as
  * Celery's does, and with them a job that is just being popped for it.
  */
 const SUBSCRIBER_DELAY_MS = 1000;
-/** So many connections move in one round trip. While round trips are quicker than `QUICK_MS`, that doubles. */
+/** So many connections move in one round trip. That doubles, unless it took `QUICK_MS` and clients give up. */
 const MIN_MOVES = 8;
 const QUICK_MS = 50;
 const MAX_SESSION_BYTES = 2 * 1024 * 1024;
@@ -59,8 +73,17 @@ export class Drain {
   #othersSeenAt = 0;
   #endsWhenUnused = false;
   #isMoving = false;
+  #stopsAt = Number.POSITIVE_INFINITY;
+  #isSlow = cpuPressure.isStarved;
+  /** Set while last replies are held. */
+  #held: { readonly count: number; readonly changedAt: number } | undefined;
+  readonly #onStorm: () => void;
+  #leftCount = 0;
+  #isStorm = false;
 
-  constructor(tunnel: Tunnel, durationMs: number) {
+  /** Calls `onStorm` once if many clients give up waiting. */
+  constructor(tunnel: Tunnel, durationMs: number, onStorm: () => void) {
+    this.#onStorm = onStorm;
     this.#tunnel = tunnel;
     this.#closesFrom = performance.now() + durationMs / 2;
     this.#endsAt = performance.now() + durationMs;
@@ -68,7 +91,7 @@ export class Drain {
 
   /** Relays the connection, or else destroys it. A subscriber moves at once, since it misses messages until then. */
   add(connection: MovableConnection): void {
-    if (isSubscribed(connection.session)) this.#move(connection);
+    if (isSubscribed(connection.session) || connection.session.name === PROBE_NAME) this.#move(connection);
     else this.#waiting.push(connection);
     if (!this.#isMoving) void this.#moveWaiting();
   }
@@ -79,16 +102,28 @@ export class Drain {
    */
   async #moveWaiting(): Promise<void> {
     this.#isMoving = true;
+    const slowFrom = performance.now() + SLOW_MOVE_MS;
     for (let count = MIN_MOVES; this.#waiting.length > 0; ) {
       const startedAt = performance.now();
       for (const connection of this.#waiting.splice(0, count)) this.#move(connection);
       await this.#tunnel.roundTrip();
       const now = performance.now();
       const isQuick = now - startedAt < QUICK_MS;
-      count = isQuick || now >= this.#closesFrom ? 2 * count : MIN_MOVES;
-      if (!isQuick) this.#waiting = dropAbandoned(this.#waiting);
+      if (!isQuick && now >= slowFrom) this.#isSlow = true;
+      if (!isQuick) this.#waiting = this.withoutAbandoned(this.#waiting);
+      count = isQuick || !this.#isStorm || now >= this.#closesFrom ? 2 * count : MIN_MOVES;
     }
     this.#isMoving = false;
+  }
+
+  withoutAbandoned(connections: readonly MovableConnection[]): MovableConnection[] {
+    const staying = dropAbandoned(connections);
+    this.#leftCount += connections.length - staying.length;
+    if (!this.#isStorm && areGivingUp(this.#leftCount, this.#leftCount + staying.length + this.#relays.size)) {
+      this.#isStorm = true;
+      this.#onStorm();
+    }
+    return staying;
   }
 
   #move(connection: MovableConnection): void {
@@ -111,6 +146,7 @@ export class Drain {
   /** For a member that is stopping: ends by this time, or once no client comes any more. */
   hurry(deadline: number): void {
     this.#endsAt = Math.min(this.#endsAt, deadline);
+    this.#stopsAt = deadline;
     this.#endsWhenUnused = true;
   }
 
@@ -129,12 +165,16 @@ export class Drain {
   /** Ends the connections that never came to rest. */
   async close(): Promise<void> {
     for (const connection of this.#waiting.splice(0)) this.#move(connection);
-    const deadline = performance.now() + LAST_REPLIES_MS;
+    const startedAt = performance.now();
+    while (this.#held && performance.now() < Math.min(startedAt + OVERTIME_MS, this.#stopsAt + LAST_REPLIES_MS / 2))
+      await this.#check();
+    const deadline = Math.min(performance.now(), Math.max(this.#stopsAt, startedAt)) + LAST_REPLIES_MS;
     while (this.#relays.size > 0 && performance.now() < deadline) {
       // Again and again, since a command may have been about to block.
       for (const relay of this.#closable()) relay.retire();
       await this.#check();
     }
+    this.#release();
     this.#tunnel.close();
   }
 
@@ -144,8 +184,26 @@ export class Drain {
     await afterInput();
     const now = performance.now();
     for (const relay of this.#relays) if (relay.isClosed) this.#relays.delete(relay);
-    for (const relay of this.#closable()) relay.closeIfQuiet(now);
+    if (this.#isSlow && now >= this.#closesFrom) this.#holdLastReplies(now);
+    if (!this.#held) for (const relay of this.#closable()) relay.closeIfQuiet(now);
     return now;
+  }
+
+  #holdLastReplies(now: number): void {
+    const relays = [...this.#relays];
+    const count = relays.filter(({ hasLeftPrimary }) => hasLeftPrimary).length;
+    if (count !== this.#held?.count) this.#held = { count, changedAt: now };
+    const isWorthIt = !this.#isStorm && relays.length + this.#waiting.length >= MIN_HELD_RELAYS;
+    const isBusy = this.#isMoving || relays.some((relay) => relay.isBusy);
+    if (isWorthIt && isBusy && now - this.#held.changedAt < STALLED_MS)
+      for (const relay of relays) relay.holdLastReply();
+    else this.#release();
+  }
+
+  #release(): void {
+    this.#isSlow = false;
+    this.#held = undefined;
+    for (const relay of this.#relays) relay.release();
   }
 
   #closable(): Iterable<Relay> {

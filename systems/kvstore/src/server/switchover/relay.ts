@@ -19,13 +19,14 @@ export class Relay {
   readonly #closesFrom: number;
   #restingSince: number | undefined;
   #isEnding = false;
+  #holdsLastReply = false;
 
   /** `closesFrom` is a time of `performance.now()`. */
   constructor(client: Duplex, unanswered: readonly Buffer[], primary: TunnelStream, closesFrom: number) {
     this.#client = client;
     this.#primary = primary;
     this.#closesFrom = closesFrom;
-    primary.on("data", (chunk) => client.writableEnded || client.write(chunk) || primary.pause());
+    primary.on("data", (chunk) => this.#reply(chunk));
     primary.on("drain", () => client.resume());
     primary.on("rest", () => this.#onRest(false));
     primary.on("listen", () => this.#onRest(true));
@@ -46,6 +47,25 @@ export class Relay {
     return this.#client.destroyed || this.#client.writableFinished;
   }
 
+  /** Whether the primary may still have something to do for this client. */
+  get isBusy(): boolean {
+    return !this.#primary.destroyed && !this.isSubscriber && this.#restingSince === undefined;
+  }
+
+  get hasLeftPrimary(): boolean {
+    return this.#primary.destroyed;
+  }
+
+  /** Leaves the primary at the next rest. The client gets that reply, and the end of its connection, at `release`. */
+  holdLastReply(): void {
+    this.#holdsLastReply = true;
+  }
+
+  release(): void {
+    this.#holdsLastReply = false;
+    if (this.hasLeftPrimary) this.#close();
+  }
+
   closeIfQuiet(now: number): void {
     if (now >= this.#closesFrom && now - (this.#restingSince ?? now) >= QUIET_MS) this.#close();
   }
@@ -54,6 +74,16 @@ export class Relay {
   retire(): void {
     this.#isEnding = true;
     this.#primary.retire();
+  }
+
+  #reply(chunk: Buffer): void {
+    if (this.#client.writableEnded) return;
+    if (this.#holdsLastReply) {
+      // Only the frames after a reply tell whether it is the last.
+      this.#client.cork();
+      setImmediate(() => this.hasLeftPrimary || this.#client.uncork());
+    }
+    if (!this.#client.write(chunk)) this.#primary.pause();
   }
 
   #forward(chunk: Buffer): void {
@@ -67,13 +97,13 @@ export class Relay {
     if (this.#primary.readableLength + this.#primary.writableLength > 0) return;
     const now = performance.now();
     this.#restingSince ??= now;
-    if (!isSubscriber && now >= this.#closesFrom + MAX_WAIT_FOR_QUIET_MS) this.#close();
+    if (!isSubscriber && (this.#holdsLastReply || now >= this.#closesFrom + MAX_WAIT_FOR_QUIET_MS)) this.#close();
   }
 
   #close(): void {
     this.#isEnding = true;
     this.#primary.destroy();
-    if (this.#client.writableEnded) return;
+    if (this.#client.writableEnded || this.#holdsLastReply) return;
     this.#client.resume().end(() => setTimeout(() => this.#client.destroy(), LINGER_MS).unref());
   }
 }

@@ -106,7 +106,8 @@ export class Switchover implements HandoverHooks {
     this.#handovers++;
     try {
       if (drainMs > 0 && !activeShards(backend) && isPrimary(backend.log.status())) await this.#quiesce();
-      if (cpuPressure.isStarved) this.tunnels.announceStorm(to);
+      // Patient clients that are held don't connect, so a short queue costs them nothing.
+      if (this.isOn && cpuPressure.isStarved) this.tunnels.announceStorm(to, false);
       return await handOver();
     } finally {
       if (--this.#handovers === 0 && this.#phase === "holding") this.#turnOff();
@@ -166,7 +167,12 @@ export class Switchover implements HandoverHooks {
       context.logger.warn("no new primary takes this member's clients, so they are disconnected");
       return this.#turnOff(this.#movable());
     }
-    const drain = new Drain(tunnel, drainMs);
+    // After a slow handover, a member that is stopping still needs half of its time for closing connections.
+    const leftMs = Math.max(1, (this.#stopsAt ?? Number.POSITIVE_INFINITY) - performance.now());
+    const drain = new Drain(tunnel, Math.min(drainMs, leftMs), () => {
+      const { primary } = context.backend.log.status();
+      if (primary) this.tunnels.announceStorm(primary, true);
+    });
     context.logger.info("relaying clients to the new primary", {
       heldMs: Math.round(performance.now() - this.#heldAt),
     });
@@ -174,7 +180,8 @@ export class Switchover implements HandoverHooks {
     this.#drains.add(drain);
     // Subscribers may never send a command. They go first, so that they hear what the others publish.
     const subscribers = this.#movable().filter(({ session, isExecuting }) => isSubscribed(session) && !isExecuting);
-    for (const connection of new Set([...subscribers, ...this.#takeParked()])) this.park(connection);
+    const held = drain.withoutAbandoned(this.#takeParked());
+    for (const connection of new Set([...subscribers, ...held])) this.park(connection);
     // Those that have had no command for the primary may have come through the Service all the same.
     let early: readonly MovableConnection[] | undefined;
     await drain.run(() => {
@@ -214,11 +221,11 @@ export class Switchover implements HandoverHooks {
     this.#phase = "off";
     for (const connection of retiring) connection.retire();
     // Not within the log's notice of a new role.
-    for (const connection of this.#takeParked()) setImmediate(() => connection.resume());
+    for (const connection of dropAbandoned(this.#takeParked())) setImmediate(() => connection.resume());
   }
 
   #takeParked(): readonly MovableConnection[] {
-    const parked = dropAbandoned([...this.#parked]);
+    const parked = [...this.#parked];
     this.#parked.clear();
     return parked;
   }

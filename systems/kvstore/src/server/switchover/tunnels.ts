@@ -62,9 +62,9 @@ export class Tunnels {
   }
 
   /** Has this member and its successor admit few new clients for a while, and spend their CPU time on the handover. */
-  announceStorm(member: string): void {
-    expectStorm();
-    this.#request(member, [Buffer.of(STORM)]).catch(() => undefined);
+  announceStorm(member: string, hasBegun: boolean): void {
+    expectStorm(hasBegun);
+    this.#request(member, [Buffer.of(STORM, Number(hasBegun))]).catch(() => undefined);
   }
 
   /** Also passes on the scripts that ran last: a library takes them for known as long as its connection lasts. */
@@ -89,7 +89,7 @@ export class Tunnels {
       return EMPTY;
     }
     if (kind === STORM) {
-      expectStorm();
+      expectStorm(request[1] === 1);
       return EMPTY;
     }
     if (kind === OPEN) {
