@@ -23,6 +23,7 @@ const HEAD = [
   "",
   "cores",
   "writes a second",
+  "clients served",
   "timeouts",
   "other failures",
   "longest silence, s",
@@ -71,13 +72,13 @@ async function runPhase(name: string, contender: Contender, cores: number, phase
   if (!timeoutMs) throw new RangeError(`There is no phase ${phase}. Choose from ${phases}.`);
   const busiest = trackBusiest(contender.pids);
   const title = phase === "switchover" ? trySwitchover(contender) : phase;
-  const { writes, timeouts, failures, silenceMs } = await runClients(contender.connect, {
+  const { writes, served, timeouts, failures, silenceMs } = await runClients(contender.connect, {
     clients,
     seconds,
     timeoutMs,
   });
   const { micros, mainMicros } = busiest();
-  const counts = [writes / seconds, timeouts].map((count) => fixed(count));
+  const counts = [writes / seconds, served.size, timeouts].map((count) => fixed(count));
   const kinds = [...failures].map(([kind, count]) => `${fixed(count)} ${kind}`).join(", ") || "none";
   const costs = [fixed(micros / writes), percent(mainMicros / micros)];
   return [`${name}, ${await title}`, cores, ...counts, kinds, fixed(silenceMs / 1000, 1), ...costs];

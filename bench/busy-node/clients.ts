@@ -14,6 +14,8 @@ export interface Writer {
 export interface Outcome {
   writes: number;
   timeouts: number;
+  /** The clients that got any acknowledgement. */
+  readonly served: Set<number>;
   /** How often each other kind of failure came. */
   readonly failures: Map<string, number>;
   /** The longest time in which no client got an acknowledgement. */
@@ -25,7 +27,13 @@ export async function runClients(
   connect: (client: number) => Promise<Writer>,
   { clients, seconds, timeoutMs }: { readonly clients: number; readonly seconds: number; readonly timeoutMs: number },
 ): Promise<Outcome> {
-  const outcome = { writes: 0, timeouts: 0, failures: new Map<string, number>(), silenceMs: 0 };
+  const outcome = {
+    writes: 0,
+    timeouts: 0,
+    served: new Set<number>(),
+    failures: new Map<string, number>(),
+    silenceMs: 0,
+  };
   let heardAt = performance.now();
   const end = heardAt + 1000 * seconds;
   const hear = (now: number): void => {
@@ -33,7 +41,7 @@ export async function runClients(
     heardAt = now;
   };
 
-  async function writeUntilFailure(writer: Writer): Promise<void> {
+  async function writeUntilFailure(client: number, writer: Writer): Promise<void> {
     let hasTimedOut = false;
     const giveUp = (): void => {
       hasTimedOut = true;
@@ -44,6 +52,7 @@ export async function runClients(
     let failure = await writer.write();
     for (; !failure && performance.now() < end; failure = await writer.write()) {
       outcome.writes++;
+      outcome.served.add(client);
       hear(performance.now());
       timeout.refresh();
     }
@@ -57,7 +66,7 @@ export async function runClients(
   }
 
   await inParallel(clients, async (client) => {
-    while (performance.now() < end) await writeUntilFailure(await connect(client));
+    while (performance.now() < end) await writeUntilFailure(client, await connect(client));
   });
   hear(end);
   return outcome;

@@ -16,7 +16,7 @@
 import type { AddressInfo, Server } from "node:net";
 import { holdBackCompiler, pauseCompiler } from "./compiler.ts";
 import { cpuPressure } from "./cpu-pressure.ts";
-import { backlogFor, FULL_BACKLOG, isQueueAbandoned, type StormSign } from "./listen-queue.ts";
+import { backlogFor, FULL_BACKLOG, isQueueAbandoned, PATIENT_MS, type StormSign } from "./listen-queue.ts";
 
 export { areGivingUp, FULL_BACKLOG } from "./listen-queue.ts";
 
@@ -24,9 +24,7 @@ const MAX_GATHERED = 32;
 /** Well below a second, which is a common timeout. */
 const MAX_WAIT_MS = 100;
 /** How often a queue that does not empty is looked at, and a short one is reconsidered. */
-const CHECK_MS = 500;
-/** After two looks that found patient clients. With thousands of sockets, each takes milliseconds. */
-const RECHECK_MS = 1500;
+const CHECK_MS = 250;
 /** Until a Service has followed a switchover. */
 const COMPILER_PAUSE_MS = 5000;
 /** Connections are throttled only in a process that waits for a core for such a share of the time. */
@@ -63,7 +61,7 @@ export function acceptInBatches(server: Server): void {
  * this lasts only a moment.
  */
 export function expectStorm(hasBegun = false): void {
-  pauseCompiler(COMPILER_PAUSE_MS);
+  if (!hasBegun) pauseCompiler(COMPILER_PAUSE_MS);
   for (const acceptor of acceptors) acceptor.notice(hasBegun ? "abandoned" : "expected");
 }
 
@@ -91,7 +89,7 @@ class Acceptor {
   #gatheredAt = 0;
   #hasAccepted = false;
   /** Set while each turn brings a connection, which means that the kernel's queue has not been empty. */
-  #checksAt: number | undefined;
+  #streak: { readonly since: number; checkedAt: number } | undefined;
   #backlog: number | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -114,8 +112,11 @@ class Acceptor {
 
   readonly #onConnection = (status: number, client?: ClientHandle): void => {
     if (!client) return void this.#setUp(status);
-    if (this.#checksAt === undefined) setImmediate(this.#endTurn);
-    this.#checksAt ??= performance.now() + CHECK_MS;
+    if (!this.#streak) {
+      const now = performance.now();
+      this.#streak = { since: now, checkedAt: now };
+      setImmediate(this.#endTurn);
+    }
     this.#hasAccepted = true;
     if (this.#gathered.push(client) === 1) this.#gatheredAt = performance.now();
   };
@@ -126,7 +127,8 @@ class Acceptor {
     const isDue = this.#gathered.length >= MAX_GATHERED || performance.now() - this.#gatheredAt >= MAX_WAIT_MS;
     if (isEmpty || isDue) this.#release();
     if (isEmpty) {
-      this.#checksAt = undefined;
+      this.#streak = undefined;
+      if (this.#seenAt.delete("suspected")) this.#resize();
       this.isBehind = false;
     } else {
       this.#checkQueue();
@@ -141,11 +143,14 @@ class Acceptor {
   }
 
   #checkQueue(): void {
-    if (!this.#isOpen || performance.now() < (this.#checksAt ?? 0)) return;
+    const [streak, now] = [this.#streak, performance.now()];
+    // With thousands of sockets, each look takes milliseconds.
+    if (!streak || !this.#isOpen || now - streak.checkedAt < (this.isBehind ? PATIENT_MS : CHECK_MS)) return;
     const address = this.#server.address() as AddressInfo | string;
     if (typeof address !== "string" && isQueueAbandoned(address)) this.notice("abandoned");
-    this.#checksAt = performance.now() + (this.isBehind ? RECHECK_MS : CHECK_MS);
-    this.isBehind = this.#backlog === FULL_BACKLOG;
+    else if (streak.checkedAt === streak.since) this.notice("suspected");
+    this.isBehind = this.#backlog === FULL_BACKLOG && now - streak.since >= PATIENT_MS;
+    streak.checkedAt = performance.now();
   }
 
   #resize(): void {

@@ -10,13 +10,23 @@ import { closeSync, openSync, readSync } from "node:fs";
 /** Linux's default for `net.core.somaxconn`, which bounds it. */
 export const FULL_BACKLOG = 4096;
 
-/** `expected`: clients are about to be kept waiting. `abandoned`: they give up. `throttled`: they do so further in. */
-export type StormSign = "expected" | "abandoned" | "throttled";
+/**
+ * - `suspected`: a starved server's queue has begun to stand. By the time that impatient clients are seen to have left
+ *   it, they would be in it a second time. This ends when the queue is empty.
+ * - `expected`: clients are about to be kept waiting.
+ * - `abandoned`: they give up.
+ * - `throttled`: they give up in a queue further in.
+ */
+export type StormSign = "suspected" | "expected" | "abandoned" | "throttled";
+
+/** Clients that have waited this long count as patient. */
+export const PATIENT_MS = 1500;
 
 /** The first row that applies counts. */
 const LIMITS: readonly { sign: StormSign; forMs: number; ifStarved?: true; backlog: number }[] = [
   // A CPU limit lets a process run ten times a second, so this still admits about 20 connections in that time.
   { sign: "throttled", forMs: 5000, backlog: 1 },
+  { sign: "suspected", forMs: PATIENT_MS, ifStarved: true, backlog: 8 },
   { sign: "expected", forMs: 3000, backlog: 8 },
   { sign: "abandoned", forMs: 1000, backlog: 8 },
   { sign: "abandoned", forMs: 8000, ifStarved: true, backlog: 8 },

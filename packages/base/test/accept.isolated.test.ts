@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { acceptInBatches, expectStorm, throttleConnections } from "../src/accept.ts";
+import { acceptInBatches, areConnectionsWaiting, expectStorm, throttleConnections } from "../src/accept.ts";
 import { cpuPressure } from "../src/cpu-pressure.ts";
 
 async function start(onSocket: (socket: Socket) => void) {
@@ -27,7 +27,7 @@ vi.mock("node:v8", async (original) => ({ ...(await original()), setFlagsFromStr
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval", "setTimeout", "clearTimeout"] });
-  return () => vi.useRealTimers();
+  return () => vi.runAllTimers().useRealTimers();
 });
 
 it("sets up waiting connections together and in order, also those whose clients have closed", async () => {
@@ -90,6 +90,20 @@ it("keeps the queue long for clients that wait for one answer and then close, an
   });
   await Promise.all([storm(100, true), storm(5)]);
   expect(listen).not.toHaveBeenCalled();
+});
+
+it("suspects a storm at a starved server only until its clients have proved patient", async () => {
+  const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
+  let wereWaiting = false;
+  const { storm, listen } = await start((socket) => {
+    wereWaiting ||= areConnectionsWaiting();
+    vi.advanceTimersByTime(50);
+    socket.end("answer");
+  });
+  await storm(120, true);
+  pressure.mockRestore();
+  expect(listen.mock.calls.flat()).toEqual([8, 4096]);
+  expect([wereWaiting, areConnectionsWaiting()]).toEqual([true, false]);
 });
 
 it("shortens the queue and pauses the compiler before an expected storm, and restores both if none comes", async () => {

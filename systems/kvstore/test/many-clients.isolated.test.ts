@@ -1,10 +1,16 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { areConnectionsWaiting } from "@coracle/base/accept";
+import { areConnectionsWaiting, expectStorm } from "@coracle/base/accept";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { beforeEach, expect, it, vi } from "vitest";
+import { Departures } from "../src/server/departures.ts";
 import { cachedSection } from "../src/server/info/cache.ts";
 import { RunQueue } from "../src/server/run-queue.ts";
 
-vi.mock("@coracle/base/accept", () => ({ areConnectionsWaiting: vi.fn() }));
+vi.mock("@coracle/base/accept", async (original) => ({
+  ...(await original()),
+  expectStorm: vi.fn(),
+  areConnectionsWaiting: vi.fn(),
+}));
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["performance"] });
@@ -32,6 +38,15 @@ it("leaves most turns to waiting connections, but not all", async () => {
   expect(task).not.toHaveBeenCalled();
   await nextTurn();
   expect(task).toHaveBeenCalledOnce();
+});
+
+it("takes it for a storm if a quarter of a starved member's clients give up at about the same time", () => {
+  vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
+  const departures = new Departures({ size: 200 });
+  for (let n = 0; n < 200; n++, vi.advanceTimersByTime(100)) departures.add();
+  expect(expectStorm).not.toHaveBeenCalled();
+  for (let n = 0; n < 50; n++) departures.add();
+  expect(expectStorm).toHaveBeenCalledExactlyOnceWith(true);
 });
 
 it.each([

@@ -77,7 +77,11 @@ export class Connection implements MovableConnection {
     this.#mixedGroups = new MixedGroups(session, next, this.#input.deferred.stack);
     socket.on("data", (chunk) => this.#receive(chunk));
     socket.on("drain", () => session.server.outputBudget.update(this));
-    socket.on("end", () => (this.#isBlocked ? this.destroy() : this.retire()));
+    socket.on("end", () => {
+      if (this.isExecuting) session.server.departures.add();
+      if (this.#isBlocked) this.destroy();
+      else this.retire();
+    });
   }
 
   get hasLeft(): boolean {

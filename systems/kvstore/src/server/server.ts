@@ -19,6 +19,7 @@ import { receiveMessages } from "./cluster/messages.ts";
 import { COMMANDS, findCommand, queriesWith } from "./commands/commands.ts";
 import type { Connection } from "./connection.ts";
 import type { ScanCursors } from "./cursors.ts";
+import { Departures } from "./departures.ts";
 import { type EvictionSettings, NO_EVICTION } from "./eviction/settings.ts";
 import { ReplyFlusher } from "./flusher.ts";
 import { defaultInputBudgetBytes, InputBudget } from "./input-budget.ts";
@@ -296,6 +297,7 @@ function contextOf(
     proposer,
     maySplitStrings: options.splitStrings ?? true,
     runQueue: new RunQueue(),
+    departures: new Departures(connections),
     flusher: new ReplyFlusher(),
     inputBudget: new InputBudget(options.maxInputBytes ?? defaultInputBudgetBytes()),
     outputBudget: new OutputBudget(workLimits.maxBytes / 2, () => {

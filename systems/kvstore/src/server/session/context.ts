@@ -8,6 +8,7 @@ import type { TurnQueue } from "../../turns.ts";
 import type { CounterRates } from "../activity/counter-rates.ts";
 import type { Backend } from "../backend.ts";
 import type { ScanCursors } from "../cursors.ts";
+import type { Departures } from "../departures.ts";
 import type { ReplyFlusher } from "../flusher.ts";
 import type { InputBudget } from "../input-budget.ts";
 import type { MetadataWriter } from "../metadata.ts";
@@ -60,6 +61,7 @@ export interface ServerContext {
   readonly proposer: Proposer;
   readonly maySplitStrings: boolean;
   readonly flusher: ReplyFlusher;
+  readonly departures: Departures;
   readonly runQueue: RunQueue;
   readonly inputBudget: InputBudget;
   readonly outputBudget: OutputBudget;
