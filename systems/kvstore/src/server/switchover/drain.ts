@@ -43,6 +43,8 @@ const SLOW_MOVE_MS = 1000;
 const MIN_HELD_RELAYS = 32;
 /** Last replies are held until no relay has come to rest for this long. The remaining ones are probably blocked. */
 const STALLED_MS = 3000;
+/** One round of everybody's commands takes longer with more clients. */
+const STALLED_MS_PER_RELAY = 3;
 /** While relays still come to rest, a drain lasts up to this much longer. Retiring them would cut transactions. */
 const OVERTIME_MS = 8000;
 /** For the replies that are due when the time is up. A client that loses one may send its write again. */
@@ -168,7 +170,7 @@ export class Drain {
     const startedAt = performance.now();
     while (this.#held && performance.now() < Math.min(startedAt + OVERTIME_MS, this.#stopsAt + LAST_REPLIES_MS / 2))
       await this.#check();
-    const deadline = Math.min(performance.now(), Math.max(this.#stopsAt, startedAt)) + LAST_REPLIES_MS;
+    const deadline = Math.min(startedAt + OVERTIME_MS, Math.max(this.#stopsAt, startedAt)) + LAST_REPLIES_MS;
     while (this.#relays.size > 0 && performance.now() < deadline) {
       // Again and again, since a command may have been about to block.
       for (const relay of this.#closable()) relay.retire();
@@ -195,7 +197,7 @@ export class Drain {
     if (count !== this.#held?.count) this.#held = { count, changedAt: now };
     const isWorthIt = !this.#isStorm && relays.length + this.#waiting.length >= MIN_HELD_RELAYS;
     const isBusy = this.#isMoving || relays.some((relay) => relay.isBusy);
-    if (isWorthIt && isBusy && now - this.#held.changedAt < STALLED_MS)
+    if (isWorthIt && isBusy && now - this.#held.changedAt < STALLED_MS + STALLED_MS_PER_RELAY * relays.length)
       for (const relay of relays) relay.holdLastReply();
     else this.#release();
   }
