@@ -192,9 +192,7 @@ export class Connection implements MovableConnection {
     else {
       this.#input.push(chunk);
       this.#isRunning = true;
-      // A relay ends soon, so it must not wait behind the clients that have left it already.
-      if (this.session.client.isRelayed) this.#run();
-      else this.session.server.runQueue.run(this.#start);
+      this.session.server.runQueue.run(this.#start);
     }
   }
 

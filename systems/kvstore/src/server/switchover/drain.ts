@@ -56,6 +56,8 @@ const LAST_REPLIES_MS = 5000;
 const SUBSCRIBER_DELAY_MS = 1000;
 /** So many connections move in one round trip. That doubles, unless it took `QUICK_MS` and clients give up. */
 const MIN_MOVES = 8;
+/** The successor sets them up in one turn. */
+const MAX_MOVES = 192;
 const QUICK_MS = 50;
 const MAX_SESSION_BYTES = 2 * 1024 * 1024;
 
@@ -113,7 +115,7 @@ export class Drain {
       const isQuick = now - startedAt < QUICK_MS;
       if (!isQuick && now >= slowFrom) this.#isSlow = true;
       if (!isQuick) this.#waiting = this.withoutAbandoned(this.#waiting);
-      count = isQuick || !this.#isStorm || now >= this.#closesFrom ? 2 * count : MIN_MOVES;
+      count = isQuick || !this.#isStorm || now >= this.#closesFrom ? Math.min(2 * count, MAX_MOVES) : MIN_MOVES;
     }
     this.#isMoving = false;
   }
