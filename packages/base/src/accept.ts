@@ -21,6 +21,9 @@ import { backlogFor, FULL_BACKLOG, isQueueAbandoned, PATIENT_MS, type StormSign 
 export { areGivingUp, FULL_BACKLOG } from "./listen-queue.ts";
 
 const MAX_GATHERED = 32;
+const MIN_BURST = 16;
+/** Patient clients that were kept out try again after 1, 3, 7 and 15 s, and must not be kept out again. */
+const SUSPECT_EVERY_MS = 20_000;
 /** Well below a second, which is a common timeout. */
 const MAX_WAIT_MS = 100;
 /** How often a queue that does not empty is looked at, and a short one is reconsidered. */
@@ -125,16 +128,21 @@ class Acceptor {
     const isEmpty = !this.#hasAccepted;
     this.#hasAccepted = false;
     const isDue = this.#gathered.length >= MAX_GATHERED || performance.now() - this.#gatheredAt >= MAX_WAIT_MS;
+    if (this.#gathered.length >= MIN_BURST) this.#suspect();
     if (isEmpty || isDue) this.#release();
     if (isEmpty) {
       this.#streak = undefined;
-      if (this.#seenAt.delete("suspected")) this.#resize();
       this.isBehind = false;
     } else {
       this.#checkQueue();
       setImmediate(this.#endTurn);
     }
   };
+
+  #suspect(): void {
+    const sinceMs = performance.now() - (this.#seenAt.get("suspected") ?? -Infinity);
+    if (cpuPressure.isStarved && sinceMs >= SUSPECT_EVERY_MS) this.notice("suspected");
+  }
 
   #release(): void {
     for (const client of this.#gathered.splice(0))
@@ -148,7 +156,7 @@ class Acceptor {
     if (!streak || !this.#isOpen || now - streak.checkedAt < (this.isBehind ? PATIENT_MS : CHECK_MS)) return;
     const address = this.#server.address() as AddressInfo | string;
     if (typeof address !== "string" && isQueueAbandoned(address)) this.notice("abandoned");
-    else if (streak.checkedAt === streak.since) this.notice("suspected");
+    else if (streak.checkedAt === streak.since) this.#suspect();
     this.isBehind = this.#backlog === FULL_BACKLOG && now - streak.since >= PATIENT_MS;
     streak.checkedAt = performance.now();
   }

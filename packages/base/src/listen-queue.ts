@@ -11,8 +11,8 @@ import { closeSync, openSync, readSync } from "node:fs";
 export const FULL_BACKLOG = 4096;
 
 /**
- * - `suspected`: a starved server's queue has begun to stand. By the time that impatient clients are seen to have left
- *   it, they would be in it a second time. This ends when the queue is empty.
+ * - `suspected`: a burst has reached a starved server's queue. By the time that impatient clients are seen to have left
+ *   it, they would be in it a second time.
  * - `expected`: clients are about to be kept waiting.
  * - `abandoned`: they give up.
  * - `throttled`: they give up in a queue further in.
@@ -26,7 +26,7 @@ export const PATIENT_MS = 1500;
 const LIMITS: readonly { sign: StormSign; forMs: number; ifStarved?: true; backlog: number }[] = [
   // A CPU limit lets a process run ten times a second, so this still admits about 20 connections in that time.
   { sign: "throttled", forMs: 5000, backlog: 1 },
-  { sign: "suspected", forMs: PATIENT_MS, ifStarved: true, backlog: 8 },
+  { sign: "suspected", forMs: 2500, ifStarved: true, backlog: 8 },
   { sign: "expected", forMs: 3000, backlog: 8 },
   { sign: "abandoned", forMs: 1000, backlog: 8 },
   { sign: "abandoned", forMs: 8000, ifStarved: true, backlog: 8 },

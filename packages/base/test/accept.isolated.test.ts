@@ -150,3 +150,15 @@ it("closes the gathered connections of a server that has closed", async () => {
   await closed;
   expect(onSocket).not.toHaveBeenCalled();
 });
+
+it("keeps a starved server's queue short after it has taken a burst, but not after each", async () => {
+  const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(0.9);
+  onTestFinished(() => pressure.mockRestore());
+  const { storm, listen } = await start((socket) => socket.end("answer"));
+  await storm(40, true);
+  vi.advanceTimersByTime(2000);
+  expect(listen.mock.calls).toEqual([[8]]);
+  vi.advanceTimersByTime(1000);
+  await storm(40, true);
+  expect(listen.mock.calls.flat()).toEqual([8, 4096]);
+});
