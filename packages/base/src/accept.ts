@@ -9,14 +9,13 @@
  * 2. If clients give up in the kernel's queue, it is shortened (listen-queue.ts). Further clients wait outside, where
  *    giving up costs the server nothing.
  * 3. Meanwhile V8's compiler gives way, so that the clients that are in get their answers in time, and stay.
- *
- * Dropping old connections, or serving the newest first, would be wrong: a client that has given up can't be told from
- * one that has sent its writes and closed, and expects them to be executed in order.
+ * 4. A starved server whose queue has stood for a second resets the abandoned connections unread. Only then, because a
+ *    client that has given up can't be told from one that has sent its writes and closed.
  */
 import type { AddressInfo, Server } from "node:net";
 import { holdBackCompiler, pauseCompiler } from "./compiler.ts";
 import { cpuPressure } from "./cpu-pressure.ts";
-import { backlogFor, FULL_BACKLOG, isQueueAbandoned, PATIENT_MS, type StormSign } from "./listen-queue.ts";
+import { abandonedPorts, backlogFor, FULL_BACKLOG, PATIENT_MS, type StormSign } from "./listen-queue.ts";
 
 export { areGivingUp, FULL_BACKLOG } from "./listen-queue.ts";
 
@@ -26,8 +25,11 @@ const MIN_BURST = 16;
 const SUSPECT_EVERY_MS = 20_000;
 /** Well below a second, which is a common timeout. */
 const MAX_WAIT_MS = 100;
-/** How often a queue that does not empty is looked at, and a short one is reconsidered. */
+/** When a queue that does not empty is first looked at, and how often a short one is reconsidered. */
 const CHECK_MS = 250;
+/** Later looks are rarer, since each takes milliseconds. */
+const RECHECK_MS = 750;
+const RESET_AFTER_MS = 1000;
 /** Until a Service has followed a switchover. */
 const COMPILER_PAUSE_MS = 5000;
 /** Connections are throttled only in a process that waits for a core for such a share of the time. */
@@ -37,6 +39,7 @@ const acceptors = new Set<Acceptor>();
 
 /** The parts of Node's TCP handles that its types omit. */
 interface ClientHandle {
+  getpeername(into: { port: number }): number;
   close(): void;
 }
 
@@ -46,6 +49,12 @@ interface ListeningHandle {
 }
 
 const handleOf = (server: Server) => (server as { _handle?: ListeningHandle | null })._handle;
+
+function peerPortOf(client: ClientHandle): number {
+  const peer = { port: 0 };
+  client.getpeername(peer);
+  return peer.port;
+}
 
 /** Call this before `listen`. It changes nothing if Node.js does not expose the server's handle. */
 export function acceptInBatches(server: Server): void {
@@ -92,7 +101,7 @@ class Acceptor {
   #gatheredAt = 0;
   #hasAccepted = false;
   /** Set while each turn brings a connection, which means that the kernel's queue has not been empty. */
-  #streak: { readonly since: number; checkedAt: number } | undefined;
+  #streak: { readonly since: number; checkedAt: number; portsToReset?: Set<number> } | undefined;
   #backlog: number | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -121,7 +130,8 @@ class Acceptor {
       setImmediate(this.#endTurn);
     }
     this.#hasAccepted = true;
-    if (this.#gathered.push(client) === 1) this.#gatheredAt = performance.now();
+    if (this.#streak.portsToReset?.delete(peerPortOf(client))) client.close();
+    else if (this.#gathered.push(client) === 1) this.#gatheredAt = performance.now();
   };
 
   readonly #endTurn = (): void => {
@@ -152,11 +162,15 @@ class Acceptor {
 
   #checkQueue(): void {
     const [streak, now] = [this.#streak, performance.now()];
-    // With thousands of sockets, each look takes milliseconds.
-    if (!streak || !this.#isOpen || now - streak.checkedAt < (this.isBehind ? PATIENT_MS : CHECK_MS)) return;
+    if (!streak || !this.#isOpen) return;
+    const isFirst = streak.checkedAt === streak.since;
+    const laterMs = this.isBehind ? PATIENT_MS : RECHECK_MS;
+    if (now - streak.checkedAt < (isFirst ? CHECK_MS : laterMs)) return;
     const address = this.#server.address() as AddressInfo | string;
-    if (typeof address !== "string" && isQueueAbandoned(address)) this.notice("abandoned");
-    else if (streak.checkedAt === streak.since) this.#suspect();
+    const ports = typeof address === "string" ? undefined : abandonedPorts(address);
+    if (ports?.size) this.notice("abandoned");
+    else if (isFirst) this.#suspect();
+    if (ports?.size && cpuPressure.isStarved && now - streak.since >= RESET_AFTER_MS) streak.portsToReset = ports;
     this.isBehind = this.#backlog === FULL_BACKLOG && now - streak.since >= PATIENT_MS;
     streak.checkedAt = performance.now();
   }

@@ -47,15 +47,19 @@ const [ESTABLISHED, CLOSE_WAIT] = ["01", "08"];
 const MAX_TABLE_BYTES = 512 * 1024;
 
 /**
- * Whether many clients have closed their connections before these were accepted. A client that connects for each
- * request does not count, since it waits for its answer. False if the system does not tell.
+ * The ports of the clients that have closed their connections before these were accepted, if they are many. A client
+ * that connects for each request does not count, since it waits for its answer. Empty if the system does not tell.
  */
-export function isQueueAbandoned({ port, family }: { readonly port: number; readonly family: string }): boolean {
+export function abandonedPorts({ port, family }: { readonly port: number; readonly family: string }): Set<number> {
   const hexPort = port.toString(16).toUpperCase().padStart(4, "0");
   // The local port, the peer, the state, five other columns, and the inode, which is 0 until `accept`.
-  const queued = new RegExp(`:${hexPort} \\S+ (${ESTABLISHED}|${CLOSE_WAIT})(?: +\\S+){5} 0 `, "g");
-  const states = [...readTable(family === "IPv6" ? "tcp6" : "tcp").matchAll(queued)].map(([, state]) => state);
-  return areGivingUp(states.filter((state) => state === CLOSE_WAIT).length, states.length);
+  const queued = new RegExp(`:${hexPort} \\w+:(\\w+) (${ESTABLISHED}|${CLOSE_WAIT})(?: +\\S+){5} 0 `, "g");
+  const rows = [...readTable(family === "IPv6" ? "tcp6" : "tcp").matchAll(queued)];
+  const portsIn = (state: string) => rows.filter((row) => row[2] === state).map((row) => Number(`0x${row[1]}`));
+  const ports = new Set(portsIn(CLOSE_WAIT));
+  // A client on another host may have the same port.
+  for (const waiting of portsIn(ESTABLISHED)) ports.delete(waiting);
+  return areGivingUp(ports.size, rows.length) ? ports : new Set();
 }
 
 function readTable(name: string): string {

@@ -162,3 +162,18 @@ it("keeps a starved server's queue short after it has taken a burst, but not aft
   await storm(40, true);
   expect(listen.mock.calls.flat()).toEqual([8, 4096]);
 });
+
+onLinux.each([
+  { waitShare: 0.9, served: 32 + 10 },
+  { waitShare: 0, served: 100 + 10 },
+])("resets abandoned connections only if it is starved, and no others: %o", async ({ waitShare, served }) => {
+  const pressure = vi.spyOn(cpuPressure, "recent", "get").mockReturnValue(waitShare);
+  onTestFinished(() => pressure.mockRestore());
+  const onSocket = vi.fn((socket) => {
+    vi.advanceTimersByTime(50);
+    socket.end("answer");
+  });
+  const { storm } = await start(onSocket);
+  await Promise.all([storm(100), storm(10, true)]);
+  expect(onSocket).toHaveBeenCalledTimes(served);
+});
