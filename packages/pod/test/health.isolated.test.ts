@@ -1,5 +1,5 @@
-import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer, IncomingMessage, request, ServerResponse } from "node:http";
+import { type AddressInfo, Socket } from "node:net";
 import perfHooks from "node:perf_hooks";
 import { afterEach, expect, test, vi } from "vitest";
 import { createHealth, serveHealth } from "../src/health/server.ts";
@@ -39,6 +39,35 @@ test.each(["serveJson", "tell"])("%s serves a report as JSON", async (method) =>
   const { server, get } = await serve();
   server[method]("/status", () => ({ height: 7 }));
   expect(await get("/status")).toEqual({ status: 200, body: '{"height":7}\n' });
+});
+
+const IN_POD = { KUBERNETES_SERVICE_HOST: "10.96.0.1" };
+
+test.each([
+  [202, "a port-forward", "::ffff:127.0.0.1", "::ffff:127.0.0.1", IN_POD],
+  [202, "a port-forward by IPv6", "::1", "::1", IN_POD],
+  [202, "the same machine outside Kubernetes", "10.0.0.5", "10.0.0.5", {}],
+  [403, "another machine", "10.0.0.6", "10.0.0.5", {}],
+  [403, "Istio's sidecar", "::ffff:127.0.0.6", "::ffff:10.0.0.5", IN_POD],
+  [403, "a sidecar with the pod's address", "10.0.0.5", "10.0.0.5", IN_POD],
+])("an action answers %i to %s", async (status, _, remote, local, env) => {
+  const health = await createHealth({ env, defaultMetrics: false });
+  open.push(health);
+  const act = vi.fn(() => ({}));
+  health.serveAction?.("/compact", act);
+  const socket = Object.defineProperties(new Socket(), {
+    remoteAddress: { value: remote },
+    localAddress: { value: local },
+  });
+  const post = Object.assign(new IncomingMessage(socket), {
+    method: "POST",
+    url: "/compact",
+    headers: { host: "localhost" },
+  });
+  const response = new ServerResponse(post);
+  await health.handle(post, response);
+  expect(response.statusCode).toBe(status);
+  expect(act).toHaveBeenCalledTimes(status === 202 ? 1 : 0);
 });
 
 test("the readiness probe fails while the pod starts or stops", async () => {

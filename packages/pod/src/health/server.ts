@@ -58,12 +58,14 @@ class HealthEndpoint implements HealthServer {
   readonly #actions = new Map<string, () => Promise<Answer>>();
   /** Refuses requests from web pages, such as by DNS rebinding. */
   readonly #guard: RequestGuard;
+  readonly #isInPod: boolean;
   #unreadyReason: string | undefined;
   #stopped: Promise<void> | undefined;
 
   constructor(metrics: Registry, env: HealthOptions["env"]) {
     this.metrics = metrics;
     this.#guard = requestGuard({ env });
+    this.#isInPod = Boolean((env ?? process.env).KUBERNETES_SERVICE_HOST);
     this.#readinessChecks.add("lifecycle", () => this.#unreadyReason);
     this.#server = createServer(
       { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS },
@@ -142,7 +144,8 @@ class HealthEndpoint implements HealthServer {
     const { method, url = "/" } = request;
     const [path = ""] = url.split("?", 1);
     const action = method === "POST" ? this.#actions.get(path) : undefined;
-    if (action && !isLocal(request.socket)) return plain(403, "only served on loopback: use kubectl port-forward\n");
+    if (action && !isLocal(request.socket, this.#isInPod))
+      return plain(403, "only served on loopback: use kubectl port-forward\n");
     if (!action && method !== "GET" && method !== "HEAD") return plain(405, "only GET is served here\n");
     const route = action ?? this.#routes[path];
     if (!route) return plain(404, `try ${Object.keys(this.#routes).join(", ")}\n`);
@@ -164,8 +167,14 @@ class HealthEndpoint implements HealthServer {
   }
 }
 
-const isLocal = ({ remoteAddress = "", localAddress }: IncomingMessage["socket"]): boolean =>
-  remoteAddress === localAddress || /^(::ffff:)?127\./.test(remoteAddress);
+const isLoopback = (address = ""): boolean => /^(::ffff:)?127\.|^::1$/.test(address);
+
+/**
+ * In a pod, the source proves nothing: a mesh's sidecar passes on other pods' requests from a local address, such as
+ * Istio's 127.0.0.6. But it sends them to the pod's address, while a port-forward arrives at loopback.
+ */
+const isLocal = ({ remoteAddress, localAddress }: IncomingMessage["socket"], isInPod: boolean): boolean =>
+  (isLoopback(remoteAddress) || remoteAddress === localAddress) && (!isInPod || isLoopback(localAddress));
 
 const json = (status: number, value: object): Answer => ({
   status,

@@ -30,8 +30,8 @@ export interface HealthServer {
   /** Serves the result of `report` as JSON at `path`, for people and commands that look at one pod. */
   serveJson(path: string, report: () => object): void;
   /**
-   * Runs `act` for a POST to `path`, and serves its result as JSON. Only for requests from the pod's own machine or
-   * network namespace, which is where `kubectl port-forward` and `exec` arrive.
+   * Runs `act` for a POST to `path`, and serves its result as JSON. Only for requests from this machine, and in
+   * Kubernetes only at a loopback address, which is where `kubectl port-forward` arrives.
    */
   serveAction?(path: string, act: () => object): void;
   /** @deprecated Use `serveJson`. */
