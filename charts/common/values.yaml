@@ -60,6 +60,8 @@ extraObjects: []
 # A small Deployment that holds a rollout while a member is down, and enlarges PVCs; and a hook that checks scale-downs.
 rolloutGuard:
   enabled: true
+  # Confines it to the fields that it sets. Needs Kubernetes 1.30, and the right to create ValidatingAdmissionPolicies.
+  admissionPolicy: false
   resources:
     requests:
       cpu: 10m

@@ -1,11 +1,14 @@
 /** Installs, changes and removes releases of the charts on the embedded cluster, with the real helm. */
 import { join } from "node:path";
+import { HELD_PARTITION } from "@coracle/kube";
 import { eventually, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 const helm = program("helm");
 const hasPrograms = helm !== undefined && program("kubectl") !== undefined;
+
+const CONFINED = "rolloutGuard.admissionPolicy=true";
 
 let coracle: Installation;
 beforeAll(async () => {
@@ -50,7 +53,7 @@ it.runIf(hasPrograms)(
     const field = (objects: string, path: string) => kubectl(`get ${objects} -o jsonpath='{${path}}'`);
     const deploy = (values: string) =>
       coracle.ok(
-        `helm upgrade --install whitewater ${join(coracle.home, "charts/whitewater")} -n held --set ${values}`,
+        `helm upgrade --install whitewater ${join(coracle.home, "charts/whitewater")} -n held --set ${CONFINED},${values}`,
       );
     const healthyPods = () => field("pod whitewater-1 whitewater-2", ".items[*].metadata.uid");
 
@@ -76,6 +79,43 @@ it.runIf(hasPrograms)(
     await coracle.ok("helm uninstall whitewater -n held");
   },
 );
+
+it.runIf(hasPrograms)("the admission policy confines the guard to its fields", async () => {
+  const values = `${CONFINED},sharding.shards=2,persistence.initialSize=1Gi,nodeSelector.runs=nowhere`;
+  await coracle.ok(
+    `helm install kvstore ${join(coracle.home, "charts/kvstore")} -n confined --create-namespace --set ${values}`,
+  );
+  // Unlike the guard, kubectl reads before it patches.
+  await coracle.ok("kubectl create role read -n confined --verb get --resource statefulsets,statefulsets/status,pvc");
+  await coracle.ok("kubectl create rolebinding read -n confined --role read --serviceaccount confined:kvstore-guard");
+  const patch = (object: string, change: object) =>
+    coracle.ok(
+      `kubectl patch ${object} -n confined --as system:serviceaccount:confined:kvstore-guard --dry-run=server --type merge -p '${JSON.stringify(change)}'`,
+    );
+  const rolling = (rollingUpdate: object) => ({ spec: { updateStrategy: { rollingUpdate } } });
+  const owned = {
+    metadata: { ownerReferences: [{ apiVersion: "apps/v1", kind: "StatefulSet", name: "kvstore", uid: "1" }] },
+  };
+  await eventually(() => coracle.ok("kubectl get pvc/data-kvstore-0 -n confined"));
+
+  await patch("sts/kvstore", rolling({ partition: HELD_PARTITION }));
+  await patch("sts/kvstore", { spec: { replicas: 4 } });
+  await patch("sts/kvstore-shard-1", owned);
+  await patch("sts/kvstore-shard-1", { metadata: { annotations: { "helm.sh/resource-policy": "keep" } } });
+  for (const [object, change] of [
+    ["sts/kvstore", { spec: { template: { spec: { serviceAccountName: "default" } } } }],
+    ["sts/kvstore", { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } } }],
+    ["sts/kvstore", { spec: { ordinals: { start: 3 } } }],
+    ["sts/kvstore", { spec: { replicas: 1 } }],
+    ["sts/kvstore", { metadata: { annotations: null } }],
+    ["sts/kvstore", rolling({ partition: 1 })],
+    ["sts/kvstore", owned],
+    ["sts/kvstore --subresource status", { status: { currentRevision: "former" } }],
+    ["pvc/data-kvstore-0", owned],
+  ] as const)
+    await expect.soft(patch(object, change), JSON.stringify(change)).rejects.toThrow("rollout guard may");
+  await coracle.ok("helm uninstall kvstore -n confined");
+});
 
 it.runIf(hasPrograms)("a cache without PVCs starts empty after it has lost all its pods", async () => {
   const kvstore = (words: string) => coracle.ok(`kubectl exec -n cache kvstore-0 -- kvstore ${words}`);
