@@ -61,9 +61,6 @@ function essenceOf(objects: Manifest): Manifest {
   delete essence["ConfigMap kvstore-config"]?.data.INSTALLED_SHARDS;
   delete essence["ConfigMap whitewater-bootstrap"];
   delete essence["StatefulSet whitewater"]?.spec.template.spec.containers[0].envFrom;
-  // The plain manifests have a namespace of their own, so they don't list every name that a pod can have.
-  const role = essence["Role kvstore"];
-  if (role) role.rules = role.rules.filter(({ resources }: Manifest) => resources[0] !== "pods");
   return essence;
 }
 

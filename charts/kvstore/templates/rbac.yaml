@@ -31,11 +31,6 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch]
-  # Each labels its own pod. Whoever may patch a pod may change its image, so the application's must not be among these.
-  - apiGroups: [""]
-    resources: [pods]
-    resourceNames: {{ toJson $names.pods }}
-    verbs: [patch]
   # A member with an empty disk founds no new store while another's volume may hold the data.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -45,6 +40,11 @@ rules:
     resources: [statefulsets]
     resourceNames: {{ toJson $names.statefulSets }}
     verbs: [get]
+  # Each labels its own pod. Whoever may patch a pod may change its image, so the application's must not be among these.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: {{ toJson $names.pods }}
+    verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
