@@ -68,11 +68,38 @@ it.runIf(kubectl).each(["aws", "aws-auto-mode", "azure", "google-cloud"])(
   },
 );
 
+it.each(systems)("no Role of %s reaches into pods or workloads that it does not name, such as the guard", (system) => {
+  const rules = ["k8s", "rollout-guard"]
+    .map((name) => join(root, "systems", system, name))
+    .filter(existsSync)
+    .flatMap(objectsIn)
+    .flatMap(({ rules = [] }) => rules);
+  const unnamed = rules
+    .filter(({ resourceNames }) => !resourceNames)
+    .flatMap(({ verbs, resources }) => verbs.map((verb: string) => `${verb} ${resources}`));
+  const harmless = /^(get|list|watch) (pods|statefulsets|persistentvolumeclaims)$|^create (leases|events)$/;
+  expect(rules.length).toBeGreaterThan(0);
+  expect(unnamed.filter((right) => !harmless.test(right))).toEqual([]);
+});
+
 describe.each(folders)("%s", (folder) => {
   const objects = objectsIn(join(root, folder));
   const pods = objects.map(podOf).filter(Boolean);
   const ofKind = (kind: string): Manifest[] => objects.filter((object) => object.kind === kind);
   const policies = ofKind("NetworkPolicy");
+
+  it("names the kind of each claim template, which Argo CD would otherwise take for a drift", () => {
+    for (const claim of ofKind("StatefulSet").flatMap(({ spec }) => spec.volumeClaimTemplates ?? []))
+      expect(claim).toMatchObject({ apiVersion: "v1", kind: "PersistentVolumeClaim" });
+  });
+
+  it("tells members their namespace, since a restored token of the witness names the original's", () => {
+    for (const { env = [], volumeMounts = [] } of pods.flatMap(({ spec }) => spec.containers)) {
+      if (!volumeMounts.some(({ name }: Manifest) => name === "witness-token")) continue;
+      const namespace = env.find(({ name }: Manifest) => /^(POD_)?NAMESPACE$/.test(name));
+      expect(namespace?.valueFrom).toEqual({ fieldRef: { fieldPath: "metadata.namespace" } });
+    }
+  });
 
   it("runs pods that meet the `restricted` Pod Security Standard, with a read-only root file system", () => {
     expect(pods.length).toBeGreaterThan(0);

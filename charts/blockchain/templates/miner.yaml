@@ -64,11 +64,15 @@ spec:
           secret: { secretName: {{ $.Installation }}-witness, optional: true }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: miner-data
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "miner")) "claim" "miner-data") | nindent 8 }}
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: miner-wallets
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "miner")) "claim" "miner-wallets" "key" "walletsSize") | nindent 8 }}

@@ -124,11 +124,15 @@ spec:
                         fieldPath: metadata.namespace
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: webserver-data
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "webserver")) "claim" "webserver-data") | nindent 8 }}
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: webserver-wallets
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "webserver")) "claim" "webserver-wallets" "key" "walletsSize") | nindent 8 }}

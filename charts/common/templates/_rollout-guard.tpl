@@ -190,10 +190,13 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* It listens on no port. A mesh's sidecar would keep the Job from ending. */}}
+{{/*
+It listens on no port. A mesh's sidecar would keep the Job from ending. Kubernetes refuses a saved copy of a pod with
+matchLabelKeys, so backups leave it out.
+*/}}
 {{- define "common.guardPod" -}}
 metadata:
-  {{- include "common.podMetadata" (dict "root" .root "app" .app "labels" (dict "sidecar.istio.io/inject" "false")) | nindent 2 }}
+  {{- include "common.podMetadata" (dict "root" .root "app" .app "labels" (dict "sidecar.istio.io/inject" "false" "velero.io/exclude-from-backup" "true")) | nindent 2 }}
 spec:
   serviceAccountName: {{ include "common.name" (list .root .app) }}
   restartPolicy: {{ ternary "Always" "Never" (empty .hook) }}

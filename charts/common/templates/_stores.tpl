@@ -95,7 +95,9 @@ persistentVolumeClaimRetentionPolicy: {{ toJson . }}
 {{- $persistence := (first .).Values.persistence }}
 {{- if $persistence.enabled -}}
 volumeClaimTemplates:
-  - metadata:
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
       name: data
       {{- with $persistence.annotations }}
       annotations:

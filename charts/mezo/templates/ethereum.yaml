@@ -50,7 +50,9 @@ spec:
           configMap: { name: {{ include "common.name" (list $ "mezo-genesis-config") }} }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "ethereum")) "claim" "data") | nindent 8 }}

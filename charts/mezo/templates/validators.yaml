@@ -63,6 +63,8 @@ spec:
           env:
             - { name: MEZOD_HOME, value: /mnt/.mezod }
             - { name: WITNESS, value: {{ $.Installation }}-witness }
+            {{- /* A restored copy of the token's Secret still names the original's namespace. */}}
+            {{- include "common.identityEnv" (list "POD_NAMESPACE") | nindent 12 }}
             {{- include "common.componentEnv" (list $c $settings) | nindent 12 }}
           ports:
             - { name: p2p, containerPort: 26656 }
@@ -113,7 +115,9 @@ spec:
           secret: { secretName: {{ $.Installation }}-witness, optional: true }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: mezo-node-data
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" $name "claim" "mezo-node-data") | nindent 8 }}

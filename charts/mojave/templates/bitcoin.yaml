@@ -55,7 +55,9 @@ spec:
         - { name: tmp, emptyDir: {} }
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
         labels: { app: {{ include "common.name" (list $ "bitcoin") }} }
       spec:

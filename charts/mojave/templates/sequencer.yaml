@@ -94,7 +94,9 @@ spec:
         {{- include "common.list" $c.root.Values.extraContainers | nindent 8 }}
       {{- include "common.extraField" (list $c "volumes" "extraVolumes") | nindent 6 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: sequencer-datadir
         labels: { app: {{ include "common.name" (list $ "mojave-sequencer") }} }
       spec:

@@ -78,12 +78,16 @@ spec:
             optional: {{ empty $c.values.existingKeysSecret }}
         {{- include "common.list" $c.root.Values.extraVolumes | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: signer-datadir
         labels: { app: {{ include "common.name" (list $ "mojave-signer") }} }
       spec:
         {{- include "common.claimTemplateSpec" (dict "root" $c.root "set" (include "common.name" (list $ "mojave-signer")) "claim" "signer-datadir") | nindent 8 }}
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: signer-key
         labels: { app: {{ include "common.name" (list $ "mojave-signer-key") }} }
       spec:

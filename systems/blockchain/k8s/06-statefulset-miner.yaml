@@ -246,7 +246,9 @@ spec:
             secretName: blockchain-witness
             optional: true
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: miner-data
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.
@@ -254,7 +256,9 @@ spec:
         resources:
           requests:
             storage: 50Gi
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: miner-wallets
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.

@@ -353,7 +353,9 @@ spec:
                       fieldRef:
                         fieldPath: metadata.namespace
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: webserver-data
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.
@@ -361,7 +363,9 @@ spec:
         resources:
           requests:
             storage: 50Gi
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: webserver-wallets
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.

@@ -63,7 +63,9 @@ spec:
         - name: genesis
           configMap: { name: mezo-genesis-config }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

@@ -73,6 +73,7 @@ spec:
           env:
             - { name: MEZOD_HOME, value: /mnt/.mezod }
             - { name: WITNESS, value: mezo-witness }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
           ports:
             - { name: p2p, containerPort: 26656 }
             - { name: rpc, containerPort: 26657 }
@@ -124,7 +125,9 @@ spec:
         - name: witness-token
           secret: { secretName: mezo-witness, optional: true }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: mezo-node-data
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.

@@ -90,7 +90,7 @@ spec:
     matchLabels: { app: mezo-guard }
   template:
     metadata:
-      labels: { app: mezo-guard, sidecar.istio.io/inject: "false" }
+      labels: { app: mezo-guard, sidecar.istio.io/inject: "false", velero.io/exclude-from-backup: "true" }
     spec:
       serviceAccountName: mezo-guard
       restartPolicy: Always

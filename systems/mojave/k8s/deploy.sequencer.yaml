@@ -142,7 +142,9 @@ spec:
           volumeMounts:
             - { name: sequencer-datadir, mountPath: /data/mojave }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: sequencer-datadir
         labels: { app: mojave-sequencer }
       spec:

@@ -77,7 +77,7 @@ spec:
     matchLabels: { app: mojave-guard }
   template:
     metadata:
-      labels: { app: mojave-guard, sidecar.istio.io/inject: "false" }
+      labels: { app: mojave-guard, sidecar.istio.io/inject: "false", velero.io/exclude-from-backup: "true" }
     spec:
       serviceAccountName: mojave-guard
       restartPolicy: Always

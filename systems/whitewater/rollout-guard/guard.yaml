@@ -76,7 +76,7 @@ spec:
     matchLabels: { app: whitewater-guard }
   template:
     metadata:
-      labels: { app: whitewater-guard, sidecar.istio.io/inject: "false" }
+      labels: { app: whitewater-guard, sidecar.istio.io/inject: "false", velero.io/exclude-from-backup: "true" }
     spec:
       serviceAccountName: whitewater-guard
       restartPolicy: Always

@@ -87,7 +87,9 @@ spec:
           volumeMounts:
             - { name: node-datadir, mountPath: /data/mojave }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: node-datadir
         labels: { app: mojave-node }
       spec:

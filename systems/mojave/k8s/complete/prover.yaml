@@ -55,7 +55,9 @@ spec:
           volumeMounts:
             - { name: prover-datadir, mountPath: /data/mojave }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: prover-datadir
         labels: { app: mojave-prover }
       spec:

@@ -110,7 +110,9 @@ spec:
           secret: { secretName: mojave-signer-keys, optional: true }
   volumeClaimTemplates:
     # The chain, which the signer can derive again.
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: signer-datadir
         labels: { app: mojave-signer }
       spec:
@@ -118,7 +120,9 @@ spec:
         resources:
           requests: { storage: 20Gi }
     # The key, which is in no backup. Leave this volume out of snapshots that are stored together.
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: signer-key
         labels: { app: mojave-signer-key }
       spec:

@@ -133,7 +133,9 @@ spec:
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         # Uses the cluster's default StorageClass. For production, set storageClassName to one with fast disks.
