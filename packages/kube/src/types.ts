@@ -99,7 +99,7 @@ export interface WatchOptions extends Selection {
   readonly signal?: AbortSignal;
   /** The server is asked to end each request after about this long. Default 300. */
   readonly timeoutSeconds?: number;
-  /** A connection that is idle for longer is reopened. Bookmarks come about once a minute. Default 90 000. */
+  /** After a longer silence, the watch lists again. Bookmarks come about once a minute. Default 90 000. */
   readonly idleMs?: number;
   /** Called for every interruption, so that it can be logged. */
   readonly onInterrupt?: (error: Error, retryInMs: number) => void;

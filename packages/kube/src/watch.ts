@@ -5,7 +5,8 @@
  * resourceVersion, so a dropped connection resumes from there. If that version has expired (410 Gone), the collection
  * is listed again and reported as a whole (`replaced`), because there is no other way to know what was deleted
  * meanwhile. A half-open connection looks exactly like a quiet collection. It is found by its silence: servers send a
- * bookmark about every minute, and a connection that has been silent for `idleMs` is closed.
+ * bookmark about every minute, and a connection that has been silent for `idleMs` is closed. The collection is then
+ * listed again too: after a restore of etcd, the version may lie in the future, and the server waits for it in silence.
  */
 import { pause } from "@coracle/base/async";
 import type { Backoff } from "./backoff.ts";
@@ -75,7 +76,8 @@ class Watch<T extends KubeObject> {
     try {
       while (!this.#signal.aborted) {
         try {
-          if (this.#resourceVersion === undefined) yield await this.#relist();
+          // The silence may also span several connections, if a proxy ends each one early.
+          if (this.#resourceVersion === undefined || this.silentMs() >= this.#timing.idleMs) yield await this.#relist();
           yield* this.#follow(this.#resourceVersion ?? "");
         } catch (error) {
           if (!this.#signal.aborted) await this.#recover(error);
@@ -131,7 +133,7 @@ class Watch<T extends KubeObject> {
   }
 
   async #recover(error: unknown): Promise<void> {
-    if (isKubeError(error, "gone")) this.#resourceVersion = undefined;
+    if (isKubeError(error, "gone", "timeout")) this.#resourceVersion = undefined;
     const retryAfterMs = isKubeError(error) ? (error.retryAfterSeconds ?? 0) * 1000 : 0;
     const waitMs = Math.max(retryAfterMs, this.#backoff.next());
     this.#timing.onInterrupt?.(error as Error, waitMs);

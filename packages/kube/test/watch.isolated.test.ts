@@ -136,7 +136,7 @@ test("a watch resumes after a broken connection, a server error, and a truncated
   expect(interrupts).toEqual(["unreachable", "server"]);
 });
 
-test("a watch closes a connection that has gone silent", async () => {
+test("a watch lists again after a silence, since its version may lie in the future", async () => {
   const { watch, positions } = await start(
     {
       lists: [[]],
@@ -144,8 +144,13 @@ test("a watch closes a connection that has gone silent", async () => {
     },
     { idleMs: 40 },
   );
-  expect(await take(watch, 2)).toEqual(["=", "added a"]);
-  expect(positions().slice(0, 2)).toEqual(["100", "120"]);
+  expect(await take(watch, 3)).toEqual(["=", "=", "added a"]);
+  expect(positions().slice(0, 2)).toEqual(["100", "200"]);
+});
+
+test("a watch lists again if all its connections end without a word", async () => {
+  const { watch } = await start({ lists: [[], [pod("a", "1")]], watches: Array(100_000).fill(send()) }, { idleMs: 40 });
+  expect(await take(watch, 2)).toEqual(["=", "=a"]);
 });
 
 test("a watch ends when its signal aborts after the initial list", async () => {
