@@ -98,6 +98,19 @@ describe("the StatefulSet controller's plan", () => {
       ["delete web-2 update", "delete web-1 update"],
     ],
     [
+      "replaces all outdated pods that are unready at once, in parallel",
+      parallel,
+      [pod(0, "unready", "old"), pod(1, "unready", "old"), pod(2, "unready")],
+      ["delete web-1 update", "delete web-0 update"],
+    ],
+    [
+      "spares those below the partition",
+      { ...parallel, ...rolling({ partition: 1 }) },
+      [pod(0, "unready", "old"), pod(1, "unready", "old"), pod(2, "ready", "old")],
+      ["delete web-1 update"],
+    ],
+    ["waits for a lower ordinal too, in parallel", parallel, [pod(0, "unready"), pod(1), pod(2, "ready", "old")], []],
+    [
       "updates nothing with OnDelete",
       { updateStrategy: { type: "OnDelete" } },
       [0, 1, 2].map((i) => pod(i, "ready", "old")),

@@ -98,21 +98,22 @@ function scaleDown(
   return isBlocked ? [] : [{ do: "delete", pod: highest, why: "scale-down" }];
 }
 
-/** Outdated pods to delete now, from the highest ordinal down to the partition, within maxUnavailable. */
+/**
+ * Outdated pods to delete now, from the highest ordinal down to the partition. As in Kubernetes 1.37, all that are
+ * unavailable go at once, and the others within maxUnavailable. An ordered set gets here only if all are available.
+ */
 function rollOut(observed: ObservedStatefulSet, wanted: readonly Replica[]): Action[] {
   const { type = "RollingUpdate", rollingUpdate } = observed.set.spec?.updateStrategy ?? {};
   if (type !== "RollingUpdate") return [];
-  const { start } = ordinalRange(observed.set);
   const limit = resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up");
-  const actions: Action[] = [];
-  let budget = Math.max(1, limit);
-  for (const { ordinal, pod } of [...wanted].reverse()) {
-    if (budget === 0 || ordinal < start + (rollingUpdate?.partition ?? 0)) break;
-    const isOutdated = pod !== undefined && !isDeleting(pod) && revisionOf(pod) !== observed.updateRevision;
-    if (isOutdated) actions.push({ do: "delete", pod, why: "update" });
-    if (isOutdated || !isHealthy(observed, pod)) budget -= 1;
-  }
-  return actions;
+  const budget = Math.max(1, limit) - wanted.filter(({ pod }) => !isHealthy(observed, pod)).length;
+  const outdated = wanted
+    .slice(rollingUpdate?.partition ?? 0)
+    .flatMap(({ pod }) => (pod && !isDeleting(pod) && revisionOf(pod) !== observed.updateRevision ? [pod] : []))
+    .reverse();
+  const unavailable = outdated.filter((pod) => !isHealthy(observed, pod));
+  const available = outdated.filter((pod) => isHealthy(observed, pod)).slice(0, Math.max(0, budget));
+  return [...unavailable, ...available].map((pod) => ({ do: "delete", pod, why: "update" }));
 }
 
 const isOrdered = (set: StatefulSet) => set.spec?.podManagementPolicy !== "Parallel";
