@@ -2,7 +2,7 @@
  * Details about each pod in the summary of a system. Either a command in the pod prints them as JSON, or they are among
  * the pod's metrics. Some of them are shown as columns.
  */
-import { isKubeError, type KubeClient, nameOf } from "@coracle/kube";
+import { isKubeError, type KubeClient, mainContainerName, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { OfficialConfig } from "./connect.ts";
 import { type MetricsRule, metricsOf } from "./metrics.ts";
@@ -41,8 +41,6 @@ export type Details = Readonly<Record<string, unknown>>;
 const isRunning = ({ status }: Pod, container: string): boolean =>
   status?.containerStatuses?.some(({ name, state }) => name === container && state?.running !== undefined) ?? false;
 
-const firstContainerName = ({ spec }: Pod): string => spec?.containers[0]?.name ?? "";
-
 /** The details by pod name. Pods that don't respond are omitted. */
 export async function detailsOf(
   rule: DetailsRule | undefined,
@@ -62,7 +60,7 @@ async function fetchDetails(
   pod: Pod,
   { kube, config }: ClusterAccess,
 ): Promise<Details | undefined> {
-  const { container = firstContainerName(pod), command, httpGet } = rule;
+  const { container = mainContainerName(pod), command, httpGet } = rule;
   if (!isRunning(pod, container)) return undefined;
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const ports = pod.spec?.containers.find((each) => each.name === container)?.ports;

@@ -13,6 +13,7 @@ import {
   type ServiceOptions,
   serviceDrill,
 } from "@coracle/drill";
+import { mainContainerName } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Container } from "kubernetes-types/core/v1.js";
 import { importFromSystem } from "./build-on-demand.ts";
@@ -91,12 +92,13 @@ async function serviceOf(system: System, client: ServiceOptions["client"]): Prom
 /** The members' container, and its port if one is known. */
 export async function serverOf(system: System, usualPort?: number) {
   const wanted = system.service?.port;
-  const containers = containersOf(workloadOf(system, await knownObjects(system), wanted ?? usualPort));
+  const workload = workloadOf(system, await knownObjects(system), wanted ?? usualPort);
+  const containers = containersOf(workload);
   const declared = containers.flatMap(portsOf);
   const port =
     wanted ?? (usualPort !== undefined && declared.includes(usualPort) ? usualPort : (declared[0] ?? usualPort));
-  const container = containers.find((each) => port !== undefined && portsOf(each).includes(port)) ?? containers[0];
-  return { port, container: container?.name ?? "" };
+  const container = containers.find((each) => port !== undefined && portsOf(each).includes(port));
+  return { port, container: container?.name ?? mainContainerName((workload as StatefulSet).spec?.template) };
 }
 
 const containersOf = (workload: Manifest): readonly Container[] =>

@@ -1,5 +1,5 @@
 /** Finds the pod in which commands run a system's own program. */
-import { isPodReady, type KubeClient } from "@coracle/kube";
+import { isPodReady, type KubeClient, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { podsOf } from "./deployment.ts";
 import { CliError } from "./errors.ts";
@@ -10,7 +10,7 @@ import { isLeader, rolesOf } from "./roles.ts";
 import type { System } from "./systems.ts";
 
 /**
- * The leader's pod, or any ready one if the system has no roles. It must have the `container`, by default its first.
+ * The leader's pod, or any ready one if the system has no roles. It must have the `container`, by default its main one.
  * Failing that, a running pod with the container `fallback`, ready or not. Rejects with CliError if there is none.
  */
 export async function leaderPod(
@@ -24,7 +24,8 @@ export async function leaderPod(
   const deployment = await findDeployment(kube, system);
   const pods = await podsOf(deployment);
   const roles = await rolesOf(deployment, pods, clusterRef);
-  const containerOf = ({ spec }: Pod) => spec?.containers.find((each) => (container ?? each.name) === each.name)?.name;
+  const containerOf = (pod: Pod) =>
+    pod.spec?.containers.find((each) => each.name === (container ?? mainContainerName(pod)))?.name;
   const leaders = pods.filter(
     (pod) => containerOf(pod) && (!role || isLeader(role, roles.get(pod.metadata?.name ?? ""))),
   );

@@ -57,9 +57,5 @@ export function isPodOf({ kind, metadata }: KubeObject, pod: Pod): boolean {
   return ownerReferences.some((owner) => `${owner.kind}/${owner.name}` === wanted);
 }
 
-/** The container that kubectl would also choose. */
-export const mainContainer = (pod: Pod): string =>
-  pod.metadata?.annotations?.["kubectl.kubernetes.io/default-container"] ?? pod.spec?.containers[0]?.name ?? "";
-
 export const readLog = async (kube: KubeClient, pod: string, options: LogOptions): Promise<string> =>
   text(await kube.logs(pod, options));

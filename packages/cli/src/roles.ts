@@ -2,7 +2,7 @@
  * Determines the role of each pod, such as leader or replica: from a label, by a command in one of the pods, or from
  * the settings of a user's own service.
  */
-import { isPodReady } from "@coracle/kube";
+import { isPodReady, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { officialConfig } from "./connect.ts";
 import type { SystemDeployment } from "./deployment.ts";
@@ -73,7 +73,7 @@ async function rolesByCommand(
 ): Promise<Roles> {
   for (const pod of pods.filter(isPodReady).slice(0, MAX_PODS_QUERIED)) {
     const { name = "", namespace = "" } = pod.metadata ?? {};
-    const container = pod.spec?.containers[0]?.name ?? "";
+    const container = mainContainerName(pod);
     const roles = await execInPod(await officialConfig(clusterRef), { namespace, pod: name, container, command }).then(
       ({ code, output }) => (code === 0 ? parseRoles(output) : undefined),
       () => undefined,

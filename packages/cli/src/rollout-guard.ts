@@ -1,6 +1,15 @@
 /** The rollout guard of the plain manifests. Only `up` and `down` plan with it, so no command takes it for a member. */
-import { HELD_MIN_READY_SECONDS, HELD_PARTITION, ifFound, isManualRollout, nameOf, resources } from "@coracle/kube";
+import {
+  HELD_MIN_READY_SECONDS,
+  HELD_PARTITION,
+  ifFound,
+  isManualRollout,
+  mainContainer,
+  nameOf,
+  resources,
+} from "@coracle/kube";
 import { shardOfStatefulSet } from "@coracle/kube/shards";
+import type { Deployment } from "kubernetes-types/apps/v1.js";
 import { namespaceOf, objectsOf, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
 import { podSpecOf } from "./doctor/pod-spec.ts";
 import { guardName } from "./installations/labels.ts";
@@ -35,7 +44,7 @@ export async function holdForNewGuard(deployment: SystemDeployment): Promise<voi
   const { namespace, object } = guard;
   if (await kube.get(resources.deployments, nameOf(object), { namespace }).catch(ifFound)) return;
   const variable = (wanted: string) =>
-    podSpecOf(object)?.containers[0]?.env?.find(({ name }) => name === wanted)?.value;
+    mainContainer((object as Deployment).spec?.template)?.env?.find(({ name }) => name === wanted)?.value;
   const [replicated = "", validators] = [variable("STATEFULSETS"), variable("VALIDATORS")];
   for (const name of ofKind(deployment, "StatefulSet").map((item) => nameOf(item.object))) {
     const { spec, status } = (await kube.get(resources.statefulSets, name, { namespace }).catch(ifFound)) ?? {};

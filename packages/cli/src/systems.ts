@@ -62,7 +62,7 @@ export interface System extends Source {
 
 /** The commands of a system's bridge. They run in a pod, with ` --json` appended. */
 export interface BridgeRule {
-  /** Default: the pod's first container. */
+  /** Default: the pod's main container. */
   readonly container?: string;
   /** Prints an `AuditReport`. */
   readonly audit: readonly string[];

@@ -22,6 +22,7 @@ export { inCluster, isInCluster } from "./config/in-cluster.ts";
 export { fromKubeconfig } from "./config/kubeconfig.ts";
 export { type LoadOptions, loadConnection } from "./config/load.ts";
 export type { Credentials, KubeConnection, TlsSettings } from "./config/types.ts";
+export { mainContainer, mainContainerName, mainContainerStatus } from "./containers.ts";
 export { ifFound, ignoreExisting, isKubeError, KubeError, type KubeErrorCode } from "./errors.ts";
 export { HELD_MIN_READY_SECONDS, HELD_PARTITION, isManualRollout } from "./holds.ts";
 export { INSTALLATION_LABEL, INSTALLATION_VARIABLE, type Installation, nameIn, SYSTEM_LABEL } from "./installation.ts";

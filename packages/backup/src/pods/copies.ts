@@ -1,5 +1,5 @@
 /** Finds the pods that have the same data as another. */
-import { nameOf } from "@coracle/kube";
+import { mainContainer, nameOf } from "@coracle/kube";
 import { shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
@@ -15,7 +15,7 @@ export const copiesOf = (pod: Pod, pods: readonly Pod[]): Pod[] =>
 
 function areAlike(pod: Pod, other: Pod): boolean {
   const [owner, otherOwner] = [pod, other].map(({ metadata }) => metadata?.ownerReferences?.[0]);
-  const [server, otherServer] = [pod, other].map(({ spec }) => spec?.containers[0]);
+  const [server, otherServer] = [pod, other].map(mainContainer);
   if (owner && owner.uid === otherOwner?.uid) return true;
   return owner?.kind === otherOwner?.kind && server?.name === otherServer?.name && server?.image === otherServer?.image;
 }

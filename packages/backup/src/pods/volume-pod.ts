@@ -1,5 +1,5 @@
 /** Builds an idle pod with a stopped member's volume, settings and image, in which restore commands can run. */
-import { nameOf } from "@coracle/kube";
+import { mainContainer, nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, Pod } from "kubernetes-types/core/v1.js";
 import { BackupError } from "../errors.ts";
@@ -11,7 +11,7 @@ const IDLE_COMMAND = ["node", "-e", "setTimeout(() => {}, 86_400_000)"];
 /** `app` is the pod's label. With the members' label, Services and the StatefulSet would take it for a member. */
 export function volumePodOf(set: StatefulSet, app: string, ordinal = 0): Pod {
   const spec = set.spec?.template.spec;
-  const [container] = spec?.containers ?? [];
+  const container = mainContainer(set.spec?.template);
   if (!spec || !container) throw new BackupError("bad-setting", `statefulset/${nameOf(set)} has no container`);
   const { args: _args, readinessProbe: _ready, livenessProbe: _live, startupProbe: _startup, ...rest } = container;
   const claimName = nameOf(claimOf(set, ordinal));

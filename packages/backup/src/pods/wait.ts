@@ -1,5 +1,5 @@
 import { pause } from "@coracle/base/async";
-import { resources } from "@coracle/kube";
+import { mainContainerStatus, resources } from "@coracle/kube";
 import { BackupError } from "../errors.ts";
 import type { BackupContext } from "../module.ts";
 
@@ -44,9 +44,9 @@ export async function waitFor(
   }
 }
 
-/** Waits until the first container of a pod runs. */
+/** Waits until the main container of a pod runs. */
 export const untilRunning = (context: BackupContext, name: string): Promise<void> =>
   waitFor(context, `${name} to start`, async () => {
-    const { status } = await context.kube.get(resources.pods, name, { namespace: context.namespace });
-    return status?.containerStatuses?.[0]?.state?.running !== undefined;
+    const pod = await context.kube.get(resources.pods, name, { namespace: context.namespace });
+    return mainContainerStatus(pod)?.state?.running !== undefined;
   });

@@ -2,7 +2,15 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type BackupContext, JSON_LINES_VARIABLE, olderReplacedIn, parsePodLine } from "@coracle/backup";
-import { isKubeError, type KubeClient, nameOf, resource, resources } from "@coracle/kube";
+import {
+  isKubeError,
+  type KubeClient,
+  mainContainer,
+  mainContainerName,
+  nameOf,
+  resource,
+  resources,
+} from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
@@ -111,7 +119,7 @@ async function deleteFinished({ kube, namespace }: BackupContext, cronJob: strin
 function jobFrom({ metadata, spec }: CronJob, verb: string, change: ContainerChange): Job {
   const { template, ...rest } = spec?.jobTemplate.spec ?? {};
   const pod = template?.spec;
-  const [container, ...others] = pod?.containers ?? [];
+  const container = mainContainer(template);
   if (!pod || !container) throw new CliError(`cronjob/${metadata?.name} has no container.`);
   return {
     apiVersion: "batch/v1",
@@ -127,7 +135,7 @@ function jobFrom({ metadata, spec }: CronJob, verb: string, change: ContainerCha
         spec: {
           ...pod,
           restartPolicy: "Never",
-          containers: [{ ...container, ...change(container, pod) }, ...others],
+          containers: pod.containers.map((each) => (each === container ? { ...each, ...change(each, pod) } : each)),
         },
       },
     },
@@ -194,10 +202,10 @@ async function requireStarted({ kube, namespace }: BackupContext, job: string, t
 
 async function logOf(kube: KubeClient, namespace: string, job: string): Promise<string> {
   const { items } = await kube.list(resources.pods, { namespace, labelSelector: `job-name=${job}` });
-  const logs = items.map(nameOf).map((pod) =>
-    readLog(kube, pod, { namespace }).catch((error: unknown) => {
+  const logs = items.map((pod) =>
+    readLog(kube, nameOf(pod), { namespace, container: mainContainerName(pod) }).catch((error: unknown) => {
       if (!isKubeError(error)) throw error;
-      return `(no log of ${pod}: ${error.message})`;
+      return `(no log of ${nameOf(pod)}: ${error.message})`;
     }),
   );
   return (await Promise.all(logs)).join("\n").trim();

@@ -1,11 +1,10 @@
 import { readLines } from "@coracle/base/lines";
-import type { KubeClient, LogOptions } from "@coracle/kube";
+import { type KubeClient, type LogOptions, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
 import { podsOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { mainContainer } from "../objects.ts";
 import { numberOption } from "../options.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
@@ -29,7 +28,7 @@ async function printLog(kube: KubeClient, pod: Pod, width: number, options: LogO
   const { name = "", namespace = "" } = pod.metadata ?? {};
   const prefix = `${name.padEnd(width)}  `;
   try {
-    const log = await kube.logs(name, { namespace, container: mainContainer(pod), ...options });
+    const log = await kube.logs(name, { namespace, container: mainContainerName(pod), ...options });
     for await (const line of readLines(log, { includeUnfinished: true })) process.stdout.write(`${prefix}${line}\n`);
   } catch (error) {
     process.stderr.write(`${prefix}(no log: ${(error as Error).message})\n`);

@@ -2,9 +2,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { readLines } from "@coracle/base/lines";
-import type { KubeClient } from "@coracle/kube";
+import { type KubeClient, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { mainContainer } from "../objects.ts";
 import { formatLogLine } from "./log-line.ts";
 import type { FeedLine } from "./protocol.ts";
 
@@ -72,7 +71,7 @@ export class Logs {
     const { name = "", namespace = "" } = pod.metadata ?? {};
     const options = {
       namespace,
-      container: mainContainer(pod),
+      container: mainContainerName(pod),
       follow: true,
       timestamps: true,
       tailLines: TAIL_LINES,

@@ -3,7 +3,7 @@
  * clients can't tell, because traffic from the node always passes. So another pod, the probe, connects to a pod that
  * is to be cut off: this must work before the cut, and fail after it.
  */
-import { isPodReady, nameOf, resources } from "@coracle/kube";
+import { isPodReady, mainContainerName, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { DrillContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
@@ -61,7 +61,7 @@ function candidates(pods: readonly Pod[], names: readonly string[], target: Pod 
 /** Resolves with `open`, `shut`, or anything else if the attempt could not be made. */
 function connectFrom({ exec }: ProbeContext, from: Pod, host: string, port: number): Promise<string> {
   const command = ["sh", "-c", CONNECT_SCRIPT, "sh", host, String(port)];
-  return exec(nameOf(from), from.spec?.containers[0]?.name ?? "", command).then(
+  return exec(nameOf(from), mainContainerName(from), command).then(
     ({ output }) => output.trim(),
     () => "",
   );

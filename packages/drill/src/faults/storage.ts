@@ -1,7 +1,7 @@
 /** Faults of the embedded cluster that change what is on a member's disk. Both kinds of drill use them. */
 import { setTimeout as delay } from "node:timers/promises";
 import { copiesOf, membersLike } from "@coracle/backup";
-import { nameOf } from "@coracle/kube";
+import { mainContainerName, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
 import { type CopiesContext, requireCopies } from "../storage/copies.ts";
@@ -90,9 +90,7 @@ async function strikeAndRestart(
   context.data?.note(`${spec.kind}: ${how}.`);
   await context.waitFor("the pods to start again", async () => {
     const now = new Map((await context.pods()).map((pod) => [nameOf(pod), pod]));
-    return killed.every((pod) =>
-      hasRestarted({ pod, container: pod.spec?.containers[0]?.name ?? "" }, now.get(nameOf(pod))),
-    );
+    return killed.every((pod) => hasRestarted({ pod, container: mainContainerName(pod) }, now.get(nameOf(pod))));
   });
   return how;
 }

@@ -1,5 +1,5 @@
 /** Faults of single pods. The scenarios of all systems share them, so that a name means the same everywhere. */
-import { nameOf, resources } from "@coracle/kube";
+import { mainContainerName, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { PodFaultContext, ScenarioContext } from "../context.ts";
 import { injectFault } from "../faults/fault-objects.ts";
@@ -10,8 +10,8 @@ import { deleteClaims, ifFound } from "../workloads.ts";
 
 const log = (context: PodFaultContext, line: string): void => (context.log ? context.log(line) : context.say(line));
 
-/** A pod's server is its first container. */
-export const targetOf = (pod: Pod): Target => ({ pod, container: pod.spec?.containers[0]?.name ?? "" });
+/** A pod's server. */
+export const targetOf = (pod: Pod): Target => ({ pod, container: mainContainerName(pod) });
 
 /** Deletes pods and waits for their replacements. Without `gracePeriodSeconds`, each pod has its own grace period. */
 export async function replacePods(

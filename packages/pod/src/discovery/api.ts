@@ -5,6 +5,7 @@ import {
   type KubeClient,
   KubeError,
   type KubeWatch,
+  mainContainer,
   resources,
   type WatchEvent,
 } from "@coracle/kube";
@@ -78,10 +79,10 @@ function peerOf(pod: Pod, options: ApiOptions): Peer | undefined {
   };
 }
 
-function portOf({ spec }: Pod, { portName, port }: ApiOptions): number | undefined {
-  const ports = spec?.containers.flatMap((container) => container.ports ?? []) ?? [];
+function portOf(pod: Pod, { portName, port }: ApiOptions): number | undefined {
+  const ports = pod.spec?.containers.flatMap((container) => container.ports ?? []) ?? [];
   const named = portName === undefined ? undefined : ports.find(({ name }) => name === portName);
-  return named?.containerPort ?? port ?? ports[0]?.containerPort;
+  return named?.containerPort ?? port ?? (mainContainer(pod)?.ports?.[0] ?? ports[0])?.containerPort;
 }
 
 const explain = (error: Error, labelSelector: string): Error =>

@@ -1,13 +1,13 @@
 /** Wallets that WALLET_PASSPHRASE has encrypted are lost with the Secret that has it, so it is saved with them. */
 import type { BackupContext } from "@coracle/backup";
-import { ifFound, ignoreExisting, resources } from "@coracle/kube";
+import { ifFound, ignoreExisting, mainContainer, resources } from "@coracle/kube";
 import { ownName } from "../names.ts";
 import { findMembers } from "./members.ts";
 
 /** The one that the nodes read, which may be the user's own. */
 async function secretNameOf(context: BackupContext): Promise<string> {
   const variable = (await findMembers(context))
-    .flatMap(({ set }) => set.spec?.template.spec?.containers[0]?.env ?? [])
+    .flatMap(({ set }) => mainContainer(set.spec?.template)?.env ?? [])
     .find(({ name }) => name === "WALLET_PASSPHRASE");
   const reference = variable?.valueFrom?.secretKeyRef;
   return (reference?.key === "WALLET_PASSPHRASE" && reference.name) || ownName(context, "blockchain-secrets");

@@ -30,7 +30,7 @@ import {
   workloadOf,
 } from "@coracle/backup";
 import { checkedJson } from "@coracle/base/integrity";
-import { ifFound, ignoreExisting, isPodReady, nameOf, resources } from "@coracle/kube";
+import { ifFound, ignoreExisting, isPodReady, mainContainerName, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { EthereumIdentity } from "../bridge/identity.ts";
 import { MezoError } from "../errors.ts";
@@ -181,7 +181,7 @@ async function restoreVolume(
   { file, ethereum, isUnsaved, before }: VolumeRestore,
   changed: Set<StatefulSet>,
 ): Promise<RestoredVolume> {
-  const container = set.spec?.template.spec?.containers[0]?.name ?? "";
+  const container = mainContainerName(set.spec?.template);
   return withVolume(context, set, async (name) => {
     context.log(`restoring ${nameOf(set)}`);
     const command = ["mezod", "restore", "--home", HOME];

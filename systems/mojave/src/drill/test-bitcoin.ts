@@ -1,6 +1,6 @@
 /** The Bitcoin chain of `k8s/complete/bitcoin.yaml`, whose wallet has worthless coins and which mines on request. */
 import { DrillError, type ScenarioContext } from "@coracle/drill";
-import { isPodReady } from "@coracle/kube";
+import { isPodReady, mainContainer } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { ownName } from "../names.ts";
 import { DEFAULT_CONFIRMATIONS } from "../settlement/committer.ts";
@@ -46,7 +46,7 @@ const CONFIRM = programOf(`
   }`);
 
 const settingOf = (pod: Pod | undefined, name: string): string | undefined =>
-  pod?.spec?.containers[0]?.env?.find((each) => each.name === name)?.value;
+  mainContainer(pod)?.env?.find((each) => each.name === name)?.value;
 
 export class TestBitcoin {
   readonly #context: ScenarioContext;

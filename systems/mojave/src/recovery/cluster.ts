@@ -1,7 +1,7 @@
 /** Looks at the sequencers, volumes and Secrets of a rollup that may be partly down. */
 import { type BackupContext, readOutput, type Workload } from "@coracle/backup";
 import { type Address, toChecksumAddress } from "@coracle/evm";
-import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
+import { ifFound, isPodReady, mainContainerName, mainContainerStatus, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { CONTAINER, NODES } from "../backup/context.ts";
 import { isCount } from "../backup/header.ts";
@@ -12,8 +12,8 @@ import type { SequencerStatus } from "../operator/status.ts";
 export type LiveStatus = Pick<SequencerStatus, "id" | "height" | "committed"> &
   Partial<Pick<SequencerStatus, "accounts" | "storeId" | "payouts">>;
 
-export const isRunning = ({ metadata, status }: Pod): boolean =>
-  !metadata?.deletionTimestamp && status?.containerStatuses?.[0]?.state?.running !== undefined;
+export const isRunning = (pod: Pod): boolean =>
+  !pod.metadata?.deletionTimestamp && mainContainerStatus(pod)?.state?.running !== undefined;
 
 /** The pods of this program that run, ready ones first. */
 export async function runningPods(context: BackupContext, app = CONTAINER): Promise<readonly Pod[]> {
@@ -28,7 +28,7 @@ console.log(await (await fetch(url, { signal: AbortSignal.timeout(10_000) })).te
 
 /** What a sequencer or a node serves at this path of its health port. Undefined if it does not answer. */
 export async function healthIn<T>(context: BackupContext, pod: Pod, path: string): Promise<T | undefined> {
-  const target = { name: nameOf(pod), container: pod.spec?.containers[0]?.name ?? CONTAINER };
+  const target = { name: nameOf(pod), container: mainContainerName(pod) };
   const command = ["node", "--input-type=module", "-e", HEALTH_SCRIPT, path];
   try {
     return JSON.parse((await readOutput(context, target, command)).stdout);

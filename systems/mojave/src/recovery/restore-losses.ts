@@ -5,7 +5,7 @@
 import { Readable } from "node:stream";
 import { type BackupContext, type Loss, type RestoreOptions, requireRoom, runWithProgress } from "@coracle/backup";
 import { addressOfKey, toChecksumAddress, toHex } from "@coracle/evm";
-import { nameOf } from "@coracle/kube";
+import { mainContainer, nameOf } from "@coracle/kube";
 import { type Comparison, FORCE_ADVICE } from "../backup/compare.ts";
 import { CONTAINER, SEQUENCER_SECRET } from "../backup/context.ts";
 import { type ComparisonRequest, encodeExcerpt } from "../backup/excerpt.ts";
@@ -120,7 +120,7 @@ async function askBitcoin(
   if (!pod || !firstAccount || !recordedLedger(records)) return undefined;
   context.log("asking Bitcoin for later commitments");
   try {
-    const source = pod.spec?.containers[0]?.env?.find(({ name }) => name === "PRIVATE_KEY")?.valueFrom?.secretKeyRef;
+    const source = mainContainer(pod)?.env?.find(({ name }) => name === "PRIVATE_KEY")?.valueFrom?.secretKeyRef;
     const secret = await secretValues(context, source?.name ?? ownName(context, SEQUENCER_SECRET));
     const key = configuredKey(secret[source?.key ?? "private-key"], {});
     const request: ComparisonRequest = {

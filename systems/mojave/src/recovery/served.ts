@@ -1,7 +1,7 @@
 /** Waits after a restore until the pods serve the backup's last block, so that wallets get the restored chain. */
 import { type BackupContext, podsOf, readOutput, replicasOf, type Workload, waitFor } from "@coracle/backup";
 import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
-import { isPodReady, nameOf } from "@coracle/kube";
+import { isPodReady, mainContainer, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { NODES } from "../backup/context.ts";
 import type { CheckStatus } from "../checks/checker.ts";
@@ -79,7 +79,7 @@ async function whyNotServing(context: BackupContext, pod: Pod): Promise<string> 
 }
 
 async function serves(context: BackupContext, pod: Pod, { height, hash }: LastBlock): Promise<boolean> {
-  const [container] = pod.spec?.containers ?? [];
+  const container = mainContainer(pod);
   const port = container?.ports?.find(({ name }) => name === "http")?.containerPort;
   if (!container || !port)
     throw new MojaveError("config", `${nameOf(pod)} has no port named http, so it can't be asked.`);
