@@ -123,7 +123,27 @@ function scenariosOf(system: string, name: string): Scenario[] {
     { series: 'kube_node_info{node="shop"}', values: "1x20" },
     { series: `kube_statefulset_replicas{namespace="shop", statefulset="${statefulSet(name)}"}`, values },
   ];
+  const rollout = (updated: string, guards = "2x20") => [
+    ...pod(system, where, healthy),
+    ...kubeState("3x20"),
+    {
+      series: `kube_statefulset_status_replicas_updated{namespace="shop", statefulset="${statefulSet(name)}"}`,
+      values: updated,
+    },
+    {
+      series: `kube_deployment_status_replicas_available{namespace="shop", deployment="${name}-guard"}`,
+      values: guards,
+    },
+    {
+      series: 'kube_deployment_status_replicas_available{namespace="shop", deployment="foreign-guard"}',
+      values: "0x20",
+    },
+  ];
+  const prefix = system[0].toUpperCase() + system.slice(1);
   return [
+    scenario("a slow rollout", rollout("0x5 1x5 2x9")),
+    scenario("a held rollout", rollout("1x20"), ...(system === "blockchain" ? [] : [`${prefix}RolloutStuck`])),
+    scenario("no guard runs", rollout("3x20", "0x20"), `${prefix}GuardDown`),
     scenario("healthy", pod(system, where, healthy)),
     scenario("no longer answers", pod(system, where, healthy, { until: 3, afterwards: "0x20" }), outage),
     scenario("never answered", pod(system, where, {}), outage),

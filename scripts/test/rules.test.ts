@@ -18,7 +18,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/kube": [],
   "packages/sim": [],
   "packages/testing": [],
-  "packages/pod": ["kube"],
+  "packages/rollout-guard": ["kube"],
+  "packages/pod": ["kube", "rollout-guard"],
   "packages/lease-log": ["wal", "wire"],
   "packages/raft": ["wal", "wire"],
   "packages/bft": ["wal", "wire"],
@@ -27,7 +28,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   "packages/backup": ["kube", "pod", "wire"],
   "packages/drill": ["backup", "kube", "sim"],
   "packages/bridge": ["sim"],
-  "packages/cli": ["backup", "bridge", "cluster", "drill", "kube"],
+  "packages/cli": ["backup", "bridge", "cluster", "drill", "kube", "rollout-guard"],
 };
 /** Systems may only use `drill` in their drill modules, which no program of a pod imports. */
 const allowedToSystems = ["backup", "drill", "pod", "kube", "lease-log", "raft", "bft", "evm", "bridge", "wal", "wire"];
@@ -43,6 +44,7 @@ const pureParts = [
   "packages/pod/src/election/decide.ts",
   "packages/raft/src/core/",
   "packages/bft/src/core/",
+  "packages/rollout-guard/src/core/",
   "systems/kvstore/src/shards/settings/",
   "systems/mojave/src/fees/",
   "packages/bridge/src/",
@@ -184,6 +186,13 @@ describe("sources", () => {
       "packages/cli/src/dashboard/process.ts",
       "packages/cluster/src/reaper/reap.ts",
       "systems/kvstore/src/testing/member.ts",
+    ]);
+  });
+
+  it("never take a pod's first container for its server, since that may be a sidecar", () => {
+    const first = /ontainer(Statuse)?s(\?\.)?\[0\]|\[\w+\] = .*\.containers\b/;
+    expect(offenders(({ home, text }) => home !== "packages/cluster" && first.test(text))).toEqual([
+      "packages/kube/src/containers.ts",
     ]);
   });
 

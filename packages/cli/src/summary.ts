@@ -22,6 +22,7 @@ import { metricWarningsOf } from "./metrics.ts";
 import { ignoring } from "./objects.ts";
 import { type Release, releaseLine, releasesOf } from "./releases.ts";
 import { isLeader, type Roles, rolesOf } from "./roles.ts";
+import { rolloutWarningsOf } from "./rollout-status.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
 import { starvedWarnings } from "./starved.ts";
@@ -162,6 +163,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
       ...starvedWarnings(data),
       ...witnessWarnings(witnesses),
       ...spreadWarnings,
+      ...(await rolloutWarningsOf(deployment, found)),
       ...(hasLeader === false && !dataLoss ? await staleLeaseWarnings(deployment, found, clusterRef) : []),
       ...(await unusedClaimWarnings(deployment)),
     ],

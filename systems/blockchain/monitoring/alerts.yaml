@@ -235,3 +235,18 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
           action: "Enlarge the PVC or raise the limit now."
           runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+  # These need kube-state-metrics.
+  - name: blockchain-rollouts
+    rules:
+      - alert: BlockchainGuardDown
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_deployment_status_replicas_available{deployment=~".+-guard"} == 0,
+            "installation", "$1", "deployment", "(?:blockchain|(.+))-guard"
+          )) and on (namespace, installation) blockchain_height
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `blockchain` }}: No pod of its rollout guard runs."
+          action: "Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `blockchain` }}-guard says why."
+          runbook: docs/guides/rollouts.md#the-guard-is-down

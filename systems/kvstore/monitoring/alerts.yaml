@@ -340,3 +340,33 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
           action: "Enlarge the PVC or raise the limit now."
           runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+  # These need kube-state-metrics.
+  - name: kvstore-rollouts
+    rules:
+      - alert: KvstoreRolloutStuck
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_statefulset_status_replicas_updated < kube_statefulset_replicas,
+            "installation", "$1", "statefulset", "(?:kvstore|(.+?))(?:-shard-[0-9]+)?"
+          )) unless group by (namespace, installation) (label_replace(
+            changes(kube_statefulset_status_replicas_updated[10m]) > 0,
+            "installation", "$1", "statefulset", "(?:kvstore|(.+?))(?:-shard-[0-9]+)?"
+          )) and on (namespace, installation) kvstore_is_primary
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: Its rollout is unfinished, and replaces no more pods."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} says what it waits for."
+          runbook: docs/guides/rollouts.md#a-rollout-is-stuck
+      - alert: KvstoreGuardDown
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_deployment_status_replicas_available{deployment=~".+-guard"} == 0,
+            "installation", "$1", "deployment", "(?:kvstore|(.+))-guard"
+          )) and on (namespace, installation) kvstore_is_primary
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: No pod of its rollout guard runs."
+          action: "Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `kvstore` }}-guard says why."
+          runbook: docs/guides/rollouts.md#the-guard-is-down

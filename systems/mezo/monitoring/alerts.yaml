@@ -286,3 +286,33 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
           action: "Enlarge the PVC or raise the limit now."
           runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+  # These need kube-state-metrics.
+  - name: mezo-rollouts
+    rules:
+      - alert: MezoRolloutStuck
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_statefulset_status_replicas_updated{statefulset=~".+-node-[0-9]+"} < kube_statefulset_replicas,
+            "installation", "$1", "statefulset", "(?:mezo|(.+?))-node-[0-9]+"
+          )) unless group by (namespace, installation) (label_replace(
+            changes(kube_statefulset_status_replicas_updated{statefulset=~".+-node-[0-9]+"}[10m]) > 0,
+            "installation", "$1", "statefulset", "(?:mezo|(.+?))-node-[0-9]+"
+          )) and on (namespace, installation) cometbft_consensus_latest_block_height
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: Its rollout is unfinished, and replaces no more pods."
+          action: "coracle status mezo -n {{ $labels.namespace }} --release {{ or $labels.installation `mezo` }} says what it waits for."
+          runbook: docs/guides/rollouts.md#a-rollout-is-stuck
+      - alert: MezoGuardDown
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_deployment_status_replicas_available{deployment=~".+-guard"} == 0,
+            "installation", "$1", "deployment", "(?:mezo|(.+))-guard"
+          )) and on (namespace, installation) cometbft_consensus_latest_block_height
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mezo` }}: No pod of its rollout guard runs."
+          action: "Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `mezo` }}-guard says why."
+          runbook: docs/guides/rollouts.md#the-guard-is-down

@@ -342,3 +342,33 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
           action: "Enlarge the PVC or raise the limit now."
           runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+  # These need kube-state-metrics.
+  - name: mojave-rollouts
+    rules:
+      - alert: MojaveRolloutStuck
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_statefulset_status_replicas_updated{statefulset=~".+-sequencer-deployment"} < kube_statefulset_replicas,
+            "installation", "$1", "statefulset", "(?:mojave|(.+?))-sequencer-deployment"
+          )) unless group by (namespace, installation) (label_replace(
+            changes(kube_statefulset_status_replicas_updated{statefulset=~".+-sequencer-deployment"}[10m]) > 0,
+            "installation", "$1", "statefulset", "(?:mojave|(.+?))-sequencer-deployment"
+          )) and on (namespace, installation) mojave_height
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: Its rollout is unfinished, and replaces no more pods."
+          action: "coracle status mojave -n {{ $labels.namespace }} --release {{ or $labels.installation `mojave` }} says what it waits for."
+          runbook: docs/guides/rollouts.md#a-rollout-is-stuck
+      - alert: MojaveGuardDown
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_deployment_status_replicas_available{deployment=~".+-guard"} == 0,
+            "installation", "$1", "deployment", "(?:mojave|(.+))-guard"
+          )) and on (namespace, installation) mojave_height
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `mojave` }}: No pod of its rollout guard runs."
+          action: "Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `mojave` }}-guard says why."
+          runbook: docs/guides/rollouts.md#the-guard-is-down

@@ -264,3 +264,33 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full."
           action: "Enlarge the PVC or raise the limit now."
           runbook: docs/guides/monitoring.md#running-out-of-disk-or-memory
+  # These need kube-state-metrics.
+  - name: whitewater-rollouts
+    rules:
+      - alert: WhitewaterRolloutStuck
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_statefulset_status_replicas_updated < kube_statefulset_replicas,
+            "installation", "$1", "statefulset", "(?:whitewater|(.+?))"
+          )) unless group by (namespace, installation) (label_replace(
+            changes(kube_statefulset_status_replicas_updated[10m]) > 0,
+            "installation", "$1", "statefulset", "(?:whitewater|(.+?))"
+          )) and on (namespace, installation) whitewater_is_leader
+        for: 10m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: Its rollout is unfinished, and replaces no more pods."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says what it waits for."
+          runbook: docs/guides/rollouts.md#a-rollout-is-stuck
+      - alert: WhitewaterGuardDown
+        expr: |
+          group by (namespace, installation) (label_replace(
+            kube_deployment_status_replicas_available{deployment=~".+-guard"} == 0,
+            "installation", "$1", "deployment", "(?:whitewater|(.+))-guard"
+          )) and on (namespace, installation) whitewater_is_leader
+        for: 5m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: No pod of its rollout guard runs."
+          action: "Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `whitewater` }}-guard says why."
+          runbook: docs/guides/rollouts.md#the-guard-is-down

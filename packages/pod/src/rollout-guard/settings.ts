@@ -1,6 +1,5 @@
 /** What the guard watches over. */
 import { setting } from "../config/settings.ts";
-import type { ConfigOf } from "../config/types.ts";
 import { PodError } from "../errors.ts";
 
 export const SETTINGS = {
@@ -13,8 +12,6 @@ export const SETTINGS = {
   volumeSizes: setting.list({ help: "NAME=SIZE: enlarge the PVCs NAME-0, NAME-1 and so on", default: [] }),
   checkReplicas: setting.list({ help: "STATEFULSET=REPLICAS: only check that the store survives these, and exit" }),
 };
-
-export type GuardSettings = ConfigOf<typeof SETTINGS>;
 
 export function pairsIn(list: readonly string[]): [name: string, value: string][] {
   return list.map((text) => {

@@ -1,12 +1,24 @@
 import { HELD_MIN_READY_SECONDS, HELD_PARTITION } from "@coracle/kube";
 import { describe, expect, it } from "vitest";
-import type { Health, MemberSet } from "../../src/rollout-guard/members.ts";
-import { planOrdered, planReplicas, planValidators } from "../../src/rollout-guard/rollout.ts";
-import { planScaleBack, scaleDownProblem, validatorRemovalProblem } from "../../src/rollout-guard/scale-down.ts";
-import { planShard, shardStateOf } from "../../src/rollout-guard/shards.ts";
+import { planDisown } from "../src/core/field-owners.ts";
+import { needsHold } from "../src/core/hold.ts";
+import type { Health, MemberSet } from "../src/core/members.ts";
+import { planOrdered, planReplicas, planValidators } from "../src/core/rollout.ts";
+import { planScaleBack, scaleDownProblem, validatorRemovalProblem } from "../src/core/scale-down.ts";
+import { planShard, shardStateOf } from "../src/core/shards.ts";
 
 const NOW = 1_000_000;
-const HEALTH: Record<string, Health> = { h: "healthy", u: "unready", s: "stopped", r: "restarting", l: "lost" };
+/** `t` has begun to terminate and still counts as ready, `p` passes a guard's probe, and `f` fails one. */
+const HEALTH: Record<string, Health> = {
+  h: "healthy",
+  u: "unready",
+  s: "stopped",
+  r: "restarting",
+  l: "lost",
+  t: "restarting",
+  p: "unready",
+  f: "suspect",
+};
 
 /** A letter for each member's health, small if it is outdated. Those that are down have been so since the time 100. */
 function setOf(
@@ -15,15 +27,30 @@ function setOf(
 ): MemberSet {
   const members = [...letters].map((letter, n) => {
     const health = HEALTH[letter.toLowerCase()];
-    const isReady = health === "healthy";
+    const isReady = /[htf]/i.test(letter);
     const downSinceMs = isReady ? Number.POSITIVE_INFINITY : 100;
-    return { name: `${name}-${n}`, uid: "", health, isReady, isOutdated: letter in HEALTH, createdAtMs, downSinceMs };
+    return {
+      name: `${name}-${n}`,
+      uid: "",
+      resourceVersion: "",
+      suspectedBy: [],
+      isReturning: /p/i.test(letter),
+      passesOwnProbe: health === "healthy",
+      hasFailed: false,
+      wasNeverReady: false,
+      health,
+      isReady,
+      isOutdated: letter in HEALTH,
+      createdAtMs,
+      downSinceMs,
+    };
   });
-  const template = { spec: { containers: [{ readinessProbe: { successThreshold: 2 } }] } };
+  const template = { spec: { containers: [{ name: "kvstore", readinessProbe: { successThreshold: 2 } }] } };
   return {
     name,
     members,
     surplus: [],
+    reports: [],
     object: { metadata, spec: { template, volumeClaimTemplates: [{}], ...partition(0), ...spec }, status } as never,
   };
 }
@@ -31,14 +58,31 @@ function setOf(
 const validators = (...all: string[]) =>
   all.map((letters, n) => setOf(letters, { name: `v-${n}`, spec: { minReadySeconds: HELD_MIN_READY_SECONDS } }));
 const partition = (value: number) => ({ updateStrategy: { rollingUpdate: { partition: value } } });
+const held = partition(HELD_PARTITION);
 
 describe("a rollout", () => {
-  it("is not held while that would end kubectl rollout status, unless a healthy member is next", () => {
-    const hold = [{ patch: { spec: partition(HELD_PARTITION) } }];
-    expect(planReplicas(setOf("hrH", { status: { readyReplicas: 3 } }), NOW)).toEqual([]);
-    expect(planReplicas(setOf("Uhr", { status: { readyReplicas: 3 } }), 100)).toEqual([]);
-    expect(planReplicas(setOf("hrH", { status: { readyReplicas: 2 } }), NOW)).toMatchObject(hold);
-    expect(planReplicas(setOf("hrh", { status: { readyReplicas: 3 } }), NOW)).toMatchObject(hold);
+  it.each([
+    ["any member is down", ["SHH", "HSH", "HHS", "HHT", "hth"], true],
+    ["all are down", ["uuS", "UUU"], true],
+    ["a guard reaches nobody", ["FUF", "fff"], true],
+    ["a new pod is not healthy", ["hhS", "hUH", "hrH"], true],
+    ["only a guard finds a pod healthy, and Kubernetes might not wait for it", ["hph", "Phh", "HPH", "uhP"], true],
+    ["Kubernetes waits for a pod, and a hold would end kubectl rollout status", ["hht", "fht", "tHH", "hhP"], false],
+    ["all are healthy, or there is only one", ["hhH", "s"], false],
+  ])("while %s, as in %j, is held: %s", (_, sets, isHeld) => {
+    for (const letters of sets) expect(needsHold(setOf(letters), 200), letters).toBe(isHeld);
+  });
+
+  it("whose guard might see a new pod's start too late is held once that pod has stalled", () => {
+    const set = setOf("hhU", { spec: { template: {} } });
+    expect([needsHold(set, 200), needsHold(set, NOW)]).toEqual([false, true]);
+  });
+
+  it("leaves the partition to Helm, but its value in place", () => {
+    const [helm, own] = ["helm", "rollout-guard"].map((manager) => ({ manager, fieldsV1: { "f:spec": {} } }));
+    const plan = (...managedFields: object[]) => planDisown(setOf("HHH", { metadata: { managedFields } }));
+    expect(plan(helm, own)).toMatchObject([{ patch: { metadata: { managedFields: [helm] } } }]);
+    expect(plan(helm, { ...own, fieldsV1: { "f:status": {} } })).toEqual([]);
   });
 
   it.each([partition(1), { updateStrategy: { type: "OnDelete" } }])("with %j is left to the operator", (spec) => {
@@ -46,12 +90,15 @@ describe("a rollout", () => {
   });
 
   it("gives an unproven template only to members that were down before it was tried", () => {
-    expect(planReplicas(setOf("usU", { createdAtMs: 50 }), NOW)).toEqual([]);
-    expect(planReplicas(setOf("usU"), NOW)).toMatchObject([{ do: "delete-pod", pod: { name: "s-1" } }]);
+    expect(planReplicas(setOf("usU", { spec: held, createdAtMs: 50 }), NOW)).toMatchObject([{ do: "report" }]);
+    expect(planReplicas(setOf("usU", { spec: held }), NOW)).toMatchObject([{ do: "delete-pod", pod: { name: "s-1" } }]);
   });
 
   it("deletes no pod that may have the last copy in an emptyDir", () => {
-    expect(planReplicas(setOf("usU", { spec: { volumeClaimTemplates: [] } }), NOW)).toEqual([]);
+    const set = setOf("uus", { spec: { ...held, volumeClaimTemplates: [] } });
+    expect(planReplicas(set, NOW)).toMatchObject([{ do: "report" }]);
+    Object.assign(set.members[2], { wasNeverReady: true });
+    expect(planReplicas(set, NOW)).toMatchObject([{ do: "delete-pod", pod: { name: "s-2" } }]);
   });
 
   it("names the member on a dead node that it waits for", () => {
@@ -85,6 +132,7 @@ describe("a scale-down", () => {
     ["SHHHH", 3, false],
     ["SHH", 0, false],
     ["USS", 1, false],
+    ["SFF", 1, true],
   ])("of %s to %i is refused: %s", (letters, replicas, isRefused) => {
     expect(scaleDownProblem(setOf(letters), replicas, undefined) !== undefined).toBe(isRefused);
   });
@@ -99,6 +147,13 @@ describe("a scale-down", () => {
       validatorRemovalProblem(validators(..."HHHHH"), new Map([...Array(count).keys()].map((n) => [`v-${n}`, 1]))) !==
       undefined;
     expect([0, 3, 4].map(isRefused)).toEqual([false, true, false]);
+  });
+
+  it("that is undone names the tool that will apply it again", () => {
+    const managedFields = [{ manager: "argocd-controller", fieldsV1: { "f:spec": { "f:replicas": {} } } }];
+    const set = setOf("S", { metadata: { managedFields } });
+    const [{ event }] = planScaleBack(set, { before: setOf("SHH"), atMs: NOW }, undefined, NOW);
+    expect(event?.message).toContain('Revert the change by "argocd-controller" at its source, such as Git');
   });
 
   it("is undone if the hook would have refused it, or if it has stopped the store", () => {
@@ -130,6 +185,16 @@ describe("a shard's StatefulSet", () => {
     const plan = (settings: Record<string, string>, unchangedMs: number) =>
       planShard(setOf("HHH"), shard, shardStateOf(lease("3"), settings), unchangedMs);
     expect(plan(rolledBack, NOW)).toMatchObject([{ do: "delete-set" }]);
-    expect([plan(rolledBack, 60_000), plan({ INSTALLED_SHARDS: "2" }, NOW), plan({}, NOW)]).toEqual([[], [], []]);
+    expect(plan(rolledBack, 60_000)).toMatchObject([{ do: "report" }]);
+    expect([plan({ INSTALLED_SHARDS: "2" }, NOW), plan({}, NOW)]).toEqual([[], []]);
+  });
+
+  it("goes with the first one, unless its PVCs would go too", () => {
+    const plan = (whenDeleted: string) => {
+      const set = setOf("HHH", { name: "s-shard-1", spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } } });
+      return planShard(setOf("HHH"), set, shardStateOf(lease("3"), { INSTALLED_SHARDS: "2" }), NOW);
+    };
+    expect(plan("Retain")).toMatchObject([{ patch: { metadata: { ownerReferences: [{ name: "s" }] } } }]);
+    expect(plan("Delete")).toEqual([]);
   });
 });

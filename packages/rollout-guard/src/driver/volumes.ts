@@ -1,9 +1,10 @@
 /** Enlarges PVCs, since a StatefulSet's claim template can't change. That includes those that it creates later. */
 import { messageOf } from "@coracle/base";
 import { type KubeClient, nameOf, quantity, resources } from "@coracle/kube";
-import { normal, warning } from "./actions.ts";
-import { isNumbered } from "./members.ts";
-import { FIELD_MANAGER, type Reporter } from "./perform.ts";
+import { normal, warning } from "../core/actions.ts";
+import { FIELD_MANAGER } from "../core/field-owners.ts";
+import { isNumbered } from "../core/members.ts";
+import type { Reporter } from "./perform.ts";
 
 /** `sizes` are by the PVCs' name without the ordinal. No PVC is made smaller. */
 export async function enlargeVolumes(

@@ -1,5 +1,6 @@
 /** Decides whether a store survives the removal of pods. Pure. */
 import { type Action, warning } from "./actions.ts";
+import { ownerOfReplicas } from "./field-owners.ts";
 import { isHealthy, type Member, type MemberSet, namesOf } from "./members.ts";
 import { isSupermajority } from "./rollout.ts";
 import type { ShardState } from "./shards.ts";
@@ -10,6 +11,9 @@ const MAX_OUTAGE_MS = 30_000;
 export const SCALE_DOWN_WATCH_MS = 120_000;
 
 const hasMajority = (members: readonly Member[]): boolean => 2 * members.filter(isHealthy).length > members.length;
+/** That a store is down permits any size, so it takes the kubelets' word. */
+const mayServe = (members: readonly Member[]): boolean =>
+  2 * members.filter(({ health }) => health === "healthy" || health === "suspect").length > members.length;
 
 /** Why the set must keep more replicas. 0 is a deliberate stop, and a store that is down may need any size to recover. */
 export function scaleDownProblem(set: MemberSet, replicas: number, shards: ShardState | undefined): string | undefined {
@@ -18,7 +22,7 @@ export function scaleDownProblem(set: MemberSet, replicas: number, shards: Shard
   if (shards?.isInOneStatefulSet && replicas < shards.minReplicas)
     return `${change}: those pods may still own hash slots. Lower the number of shards first, and wait until the slots have moved.`;
   const staying = set.members.slice(0, replicas);
-  if (!hasMajority(set.members) || hasMajority(staying)) return undefined;
+  if (!mayServe(set.members) || hasMajority(staying)) return undefined;
   return `${change}: of those that would stay, ${namesOf(staying.filter((member) => !isHealthy(member)))} must be ready first.`;
 }
 
@@ -52,12 +56,14 @@ export function planScaleBack(
   if (members.length === 0 || members.length >= before.members.length) return [];
   const isStuck = ({ health, downSinceMs }: Member): boolean =>
     health === "unready" && nowMs - Math.max(atMs, downSinceMs) >= MAX_OUTAGE_MS;
-  const hasStopped = hasMajority(before.members) && members.every(isStuck);
+  const hasStopped = mayServe(before.members) && members.every(isStuck);
   const problem = hasStopped
     ? `${name} has had no ready member since it was scaled down.`
     : scaleDownProblem(before, members.length, shards);
   if (problem === undefined) return [];
   const replicas = before.members.length;
-  const event = warning("ScaledBack", `${problem} It has ${replicas} replicas again.`);
+  const owner = ownerOfReplicas(set);
+  const advice = `Revert the change${owner ? ` by ${JSON.stringify(owner)}` : ""} at its source, such as Git: writes pause each time that it is applied.`;
+  const event = warning("ScaledBack", `${problem} It has ${replicas} replicas again. ${advice}`);
   return [{ do: "patch", set, patch: { spec: { replicas } }, event }];
 }

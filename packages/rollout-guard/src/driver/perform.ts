@@ -1,9 +1,8 @@
 /** Performs the guard's actions, and tells the operator of them. */
 import { type KubeClient, type KubeObject, nameOf, resources } from "@coracle/kube";
-import type { Logger } from "../logging/types.ts";
-import type { Action, GuardEvent } from "./actions.ts";
-
-export const FIELD_MANAGER = "rollout-guard";
+import type { Action, GuardEvent } from "../core/actions.ts";
+import { FIELD_MANAGER } from "../core/field-owners.ts";
+import type { GuardLogger } from "./options.ts";
 
 /** Each write names the version or the uid that was decided by, and fails with a conflict if that has changed. */
 export async function perform(kube: KubeClient, action: Action): Promise<unknown> {
@@ -20,8 +19,10 @@ export async function perform(kube: KubeClient, action: Action): Promise<unknown
       return patchSet({ status: action.status }, { subresource: "status" });
     case "delete-set":
       return kube.delete(resources.statefulSets, name, { preconditions: { resourceVersion } });
-    case "delete-pod":
-      return kube.delete(resources.pods, action.pod.name, { preconditions: { uid: action.pod.uid } });
+    case "delete-pod": {
+      const preconditions = { uid: action.pod.uid, resourceVersion: action.pod.resourceVersion };
+      return kube.delete(resources.pods, action.pod.name, { preconditions });
+    }
     case "evict-pod": {
       const deleteOptions = { preconditions: { uid: action.pod.uid } };
       const body = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: action.pod.name }, deleteOptions };
@@ -39,7 +40,7 @@ const REPEAT_MS = 600_000;
 export type Reporter = (object: KubeObject, event: GuardEvent) => Promise<void>;
 
 /** Logs an event, and records it for `kubectl describe`. Never rejects. */
-export function createReporter(kube: KubeClient, logger: Logger): Reporter {
+export function createReporter(kube: KubeClient, logger: GuardLogger): Reporter {
   const reportedAtMs = new Map<string, number>();
   return async (object, event) => {
     const { apiVersion = "", kind = "", metadata: { uid = "", generation } = {} } = object;

@@ -15,6 +15,8 @@ export type Action = Change & {
   readonly event?: GuardEvent;
 };
 
+export const isWrite = (action: Action): boolean => action.do !== "report";
+
 export interface GuardEvent {
   readonly type: "Normal" | "Warning";
   readonly reason: string;

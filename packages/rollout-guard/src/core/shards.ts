@@ -34,9 +34,13 @@ const SETTLE_MS = 120_000;
 
 /**
  * Upgrades and rollbacks read this from the live object, and `helm uninstall` from the manifest. So only the former
- * spare a StatefulSet that gets it here.
+ * spare a StatefulSet that gets it here. Argo CD spares it also when the Application is deleted.
  */
 const RESOURCE_POLICY = "helm.sh/resource-policy";
+
+/** Only a chart's shards, and only if deleting the first StatefulSet by mistake would leave their PVCs. */
+const canBeOwned = ({ object }: MemberSet, { installed }: ShardState): boolean =>
+  Number.isFinite(installed) && object.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== "Delete";
 
 /** `unchangedMs`: for how long the state has been the same. */
 export function planShard(first: MemberSet, set: MemberSet, state: ShardState, unchangedMs: number): Action[] {
@@ -48,13 +52,15 @@ export function planShard(first: MemberSet, set: MemberSet, state: ShardState, u
     return [
       { do: "patch", set, patch: { metadata: { annotations: { [RESOURCE_POLICY]: isNeeded ? "keep" : null } } } },
     ];
-  if (isInstalled) return [];
-  if (!ownerReferences?.length) {
-    // No manifest has it any more, so an uninstall would leave it running.
+  if (!ownerReferences?.length && (!isInstalled || canBeOwned(set, state))) {
+    // So it goes with the first StatefulSet, even if the uninstall spares it or no longer knows it.
     const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: first.name, uid: first.object.metadata?.uid };
-    const event = normal("ShardKept", `The release no longer has ${set.name}. It stays until its slots have moved.`);
-    return [{ do: "patch", set, patch: { metadata: { ownerReferences: [owner] } }, event }];
+    return [{ do: "patch", set, patch: { metadata: { ownerReferences: [owner] } } }];
   }
-  if (isNeeded || unchangedMs < SETTLE_MS) return [];
+  if (isInstalled) return [];
+  if (isNeeded || unchangedMs < SETTLE_MS) {
+    const event = normal("ShardKept", `The release no longer has ${set.name}. It stays until its slots have moved.`);
+    return [{ do: "report", set, event }];
+  }
   return [{ do: "delete-set", set, event: normal("ShardRemoved", `${set.name} owns no slots. Its PVCs stay.`) }];
 }

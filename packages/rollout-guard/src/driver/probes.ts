@@ -4,13 +4,15 @@
  */
 import { get as httpGet } from "node:http";
 import { get as httpsGet } from "node:https";
+import { mainContainer } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { nextResult, type ProbeResult } from "../core/reports.ts";
 
 const TIMEOUT_MS = 2000;
 
 export class Probes {
-  /** By uid. A pod that has never answered is left out: a mesh or a NetworkPolicy may stand between. */
-  readonly results = new Map<string, boolean>();
+  /** By uid. */
+  readonly results = new Map<string, ProbeResult>();
   readonly #pending = new Set<string>();
 
   /** Never rejects. Asks no pod twice at a time, and forgets all that are not given. */
@@ -25,18 +27,18 @@ export class Probes {
     this.#pending.add(uid);
     const status = await statusOf(pod).catch(() => undefined);
     this.#pending.delete(uid);
-    if (status === 200 || this.results.has(uid)) this.results.set(uid, status === 200);
+    this.results.set(uid, nextResult(this.results.get(uid), status === 200, Date.now()));
   }
 }
 
-function statusOf({ spec, status }: Pod): Promise<number | undefined> {
+function statusOf(pod: Pod): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const [container] = spec?.containers ?? [];
+    const container = mainContainer(pod);
     const probe = container?.readinessProbe?.httpGet;
-    if (!probe || !status?.podIP) return resolve(undefined);
+    if (!probe || !pod.status?.podIP) return resolve(undefined);
     const port = container.ports?.find(({ name }) => name === probe.port)?.containerPort ?? probe.port;
     // As the kubelet does: no certificate names a pod's address, and nothing secret is sent.
-    const options = { host: status.podIP, port, path: probe.path, rejectUnauthorized: false };
+    const options = { host: pod.status.podIP, port, path: probe.path, rejectUnauthorized: false };
     const get = probe.scheme === "HTTPS" ? httpsGet : httpGet;
     get({ ...options, signal: AbortSignal.timeout(TIMEOUT_MS) }, (response) => {
       resolve(response.resume().statusCode);
