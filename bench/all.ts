@@ -46,6 +46,8 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
   "kvstore-counts": { needs: ["valkey-server"] },
+  "kvstore-scans": { needs: ["valkey-server"] },
+  "busy-node": { args: ["--cores", "0.1"], needs: ["kubectl", "valkey-server", "etcd", "etcdctl"] },
   "kvstore-commits": { needs: ["valkey-server"] },
   recovery: { needs: ["kubectl", "valkey-server", "kvrocks"] },
   "kvstore-writes": { needs: ["redis-benchmark"] },
