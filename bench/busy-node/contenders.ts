@@ -9,15 +9,7 @@ import { HOST, startKvstore, startValkey } from "../kvstore/systems.ts";
 import { podProcesses, startBenchCluster } from "../parts/cluster.ts";
 import { callRedis } from "../parts/redis.ts";
 import { Caller, PUT, putOf } from "../whitewater/load.ts";
-import {
-  endpointsOf,
-  leaderPort,
-  programOf,
-  type System,
-  startEtcd,
-  startWhitewater,
-  V3,
-} from "../whitewater/servers.ts";
+import { endpointsOf, programOf, type System, startEtcd, startWhitewater, V3 } from "../whitewater/servers.ts";
 import type { Writer } from "./clients.ts";
 
 export interface Contender {
@@ -94,14 +86,19 @@ export async function valkey(): Promise<Contender> {
   };
 }
 
-const etcdctl = (port: number, ...words: string[]) =>
-  promisify(execFile)("etcdctl", ["--endpoints", endpointsOf([port]), ...words], { env: V3 });
+const etcdctl = (ports: readonly number[], ...words: string[]) =>
+  promisify(execFile)("etcdctl", ["--endpoints", endpointsOf(ports), ...words], { env: V3 });
+
+/** Asks who leads now: a starved leader may have lost an election since the start. */
+async function moveLeader(ports: readonly number[]): Promise<void> {
+  const { stdout } = await etcdctl(ports, "endpoint", "status");
+  const members = stdout.split("\n").map((line) => line.split(", "));
+  const [, followerId = ""] = members.find(([, , , , isLeader]) => isLeader === "false") ?? [];
+  await etcdctl(ports, "move-leader", followerId);
+}
 
 /** The clients are spread over all members. */
-async function raftGroup({ ports, pids }: System): Promise<Contender> {
-  const leader = leaderPort(ports);
-  const follower = ports.find((port) => port !== leader) as number;
-  const [, followerId = ""] = (await etcdctl(follower, "endpoint", "status")).stdout.split(", ");
+function raftGroup({ ports, pids }: System): Contender {
   return {
     pids: pids(),
     async connect(client) {
@@ -110,7 +107,7 @@ async function raftGroup({ ports, pids }: System): Promise<Contender> {
       const put = putOf(`bench/${client}`, Buffer.from(VALUE));
       return { write: async () => ((await caller.ask(put)) ? undefined : "failed"), close: () => caller.close() };
     },
-    switchover: () => etcdctl(leader, "move-leader", followerId),
+    switchover: () => moveLeader(ports),
   };
 }
 
