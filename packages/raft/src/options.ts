@@ -33,7 +33,7 @@ export interface RaftTiming {
   readonly heartbeatMs: number;
   /**
    * A voter that hears no leader for this long asks for an election. The actual time is drawn at random between this
-   * and twice this; default 400.
+   * and twice this; default 400. A member that is starved of CPU time adds three times this.
    */
   readonly electionMs: number;
   /** How long a call waits for a leader, and for its outcome; default 5000. */

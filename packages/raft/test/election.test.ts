@@ -341,3 +341,31 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(group.step("b", { type: "transfer", to: "b" }).refused?.code).toBe("no-leader");
   });
 });
+
+describe("a member that is starved of CPU time", () => {
+  /** Counts its ticks, during which no message arrives. */
+  function ticksUntil(group: Cores, id: string, isOver: () => boolean): number {
+    let ticks = 0;
+    for (; !isOver() && ticks < 1000; ticks++) group.step(id, { type: "tick", isStarved: true });
+    return ticks;
+  }
+
+  it("waits four election timeouts for its leader, and as a leader for its followers", () => {
+    const group = new Cores("abc");
+    group.elect("a");
+    for (const id of "ba") {
+      const ticks = ticksUntil(group, id, () => group.get(id).leader === undefined);
+      expect(Math.floor(ticks / 10)).toBe(4);
+    }
+  });
+
+  it("completes a transfer whose target needs three election timeouts to catch up", () => {
+    const group = new Cores("abc");
+    group.elect("a");
+    group.propose("a", "x");
+    group.step("a", { type: "transfer", to: "b" });
+    for (let i = 0; i < 30; i++) group.step("a", { type: "tick", isStarved: true });
+    group.settle();
+    expect(group.get("b").isLeading).toBe(true);
+  });
+});

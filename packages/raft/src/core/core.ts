@@ -76,6 +76,7 @@ export class Core {
       isRemovalReported: false,
       stall: { applied, steps: 0, ticks: 0, slowUntil: 0 },
       verdicts: new Map(),
+      isStarved: false,
       recovery: recovers ? newRecovery(loss, log.last) : undefined,
       abstainsThrough: 0,
       hasAcknowledged: false,
@@ -174,7 +175,8 @@ type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
 };
 
 const INPUT_HANDLERS: Handlers<Input, []> = {
-  tick: (step, { progress, verdicts }) => {
+  tick: (step, { progress, verdicts, isStarved = false }) => {
+    step.node.isStarved = isStarved;
     if (verdicts) step.node.verdicts = verdicts;
     step.node.ticks++;
     // At the first tick, these are the entries that were known to be committed before the start.

@@ -11,7 +11,7 @@
 import { becomeLeader } from "./leader.ts";
 import { hasQuorum, votersOf } from "./membership.ts";
 import type { Vote, VoteReply } from "./messages.ts";
-import { mayCampaign, type Node, type Step, send } from "./node.ts";
+import { graceTicks, mayCampaign, type Node, type Step, send } from "./node.ts";
 import { mayLead, maySupport } from "./recovery.ts";
 import { campaignDelay } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
@@ -29,7 +29,8 @@ const REPEAT_TICKS = CONTENTION_TICKS + LOST_LEADER_TICKS;
 export function tickElection(step: Step): void {
   const { node } = step;
   node.elapsed++;
-  const isDue = node.elapsed >= node.timeout + campaignDelay(node);
+  const awaitsOthers = node.role === "candidate" || (node.leader !== undefined && !node.hasLostLeader);
+  const isDue = node.elapsed >= node.timeout + campaignDelay(node) + (awaitsOthers ? graceTicks(node) : 0);
   if (isDue && !mayLead(node)) node.leader = undefined;
   else if (isDue && mayCampaign(node) && !node.isRemovalReported) campaign(step, true, false);
   else if (node.role === "pre-candidate" && node.elapsed === REPEAT_TICKS) requestVotes(step, true, false);

@@ -2,7 +2,7 @@
 
 import { sizeOf } from "./log.ts";
 import { hasQuorum, memberOf, quorumValue } from "./membership.ts";
-import { appendEntries, commitTo, type LeaderState, type Node, refusal, type Step, send } from "./node.ts";
+import { appendEntries, commitTo, graceTicks, type LeaderState, type Node, refusal, type Step, send } from "./node.ts";
 import { Progress } from "./progress.ts";
 import { beginDeferredReads, confirmReads, heartbeat } from "./reads.ts";
 import { replicate, replicateToAll } from "./replication.ts";
@@ -106,14 +106,14 @@ function leave(step: Step, leading: LeaderState): void {
 export function tickLeader(step: Step, leading: LeaderState): void {
   const { node } = step;
   const { electionTicks, heartbeatTicks, id } = node.config;
-  if (leading.transfer && node.ticks >= leading.transfer.deadline) {
+  if (leading.transfer && node.ticks >= leading.transfer.deadline + graceTicks(node)) {
     step.out.transferFailed = `${leading.transfer.to} did not take over in time`;
     leading.transfer = undefined;
   }
   // Check-quorum (thesis 6.2): a leader that can't reach a majority steps down. Otherwise it would keep clients
   // waiting, and keep its followers from electing another.
   const isReached = (voter: string) =>
-    voter === id || node.ticks - (leading.peers.get(voter)?.aliveAt ?? -Infinity) <= electionTicks;
+    voter === id || node.ticks - (leading.peers.get(voter)?.aliveAt ?? -Infinity) <= electionTicks + graceTicks(node);
   if (!hasQuorum(node.log.membership, isReached)) {
     becomeFollower(step, node.term, undefined);
     return;

@@ -77,6 +77,8 @@ export interface Node {
   readonly stall: StallState;
   /** Whose disk or link is slow (`slow-leader.ts`). */
   verdicts: Verdicts;
+  /** Whether this member is short of CPU time. */
+  isStarved: boolean;
   /** Set from the start until this member can rely on its disk (`recovery.ts`). */
   recovery: Recovery | undefined;
   /** In terms up to this one, it may have cast a vote that its disk has forgotten. */
@@ -221,3 +223,9 @@ export function releaseCommitted({ node, out }: Step): void {
 
 export const isRecentlyActive = (node: Node, peer: Progress): boolean =>
   !peer.isDown && node.ticks - peer.heardAt <= node.config.electionTicks;
+
+/**
+ * How much longer a starved member waits for the others. They carry the same load, and a throttled process stands still
+ * for several periods of its quota, with all its threads.
+ */
+export const graceTicks = (node: Node): number => (node.isStarved ? 3 * node.config.electionTicks : 0);

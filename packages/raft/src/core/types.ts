@@ -128,7 +128,12 @@ export interface ApplyProgress {
 
 export type Input =
   /** Without `progress`, every entry that the core has asked to apply counts as applied. */
-  | { readonly type: "tick"; readonly progress?: ApplyProgress; readonly verdicts?: Verdicts | undefined }
+  | {
+      readonly type: "tick";
+      readonly progress?: ApplyProgress;
+      readonly verdicts?: Verdicts | undefined;
+      readonly isStarved?: boolean;
+    }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   /** Appends the commands together. Answered by `accepted`, or `refused` (also if `term` is given and outdated). */
   | { readonly type: "propose"; readonly commands: readonly Uint8Array[]; readonly term?: number }

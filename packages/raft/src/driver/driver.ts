@@ -1,6 +1,7 @@
 /** A running Raft member: feeds inputs to the pure core, and carries out its effects on disk, network and state. */
 
 import type { Duplex } from "node:stream";
+import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
 import type { Batch, Input, LogEntry, SnapshotMeta } from "../core/types.ts";
@@ -274,7 +275,12 @@ export class RaftDriver implements RaftMember {
 
   #tick(): void {
     this.#endpoint.expectTurn(this.#settings.timing.tickMs);
-    this.#submit({ type: "tick", progress: this.#applier.progress, verdicts: this.#latency.verdicts });
+    this.#submit({
+      type: "tick",
+      progress: this.#applier.progress,
+      verdicts: this.#latency.verdicts,
+      isStarved: cpuPressure.isStarved,
+    });
     this.integrity.markCommitted();
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
   }

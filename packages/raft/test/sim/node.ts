@@ -90,6 +90,7 @@ export class SimNode {
         type: "tick",
         progress: { applied: this.applied, steps: this.applySteps },
         verdicts: this.#monitor?.verdicts,
+        isStarved: this.clock.now() % 20_000 > 17_000,
       });
       this.#proposals.expire(this.clock.now() - REQUEST_MS);
       this.#pump();
