@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { SETTINGS } from "../src/node/settings.ts";
-import { leaseOf, MAX_SHARDS } from "../src/node/sharding/layout.ts";
+import { leaseOf, MAX_MEMBERS_PER_SHARD, MAX_SHARDS } from "../src/node/sharding/layout.ts";
 
 const folder = fileURLToPath(new URL("../k8s/", import.meta.url));
 
@@ -104,7 +104,13 @@ describe("the Kubernetes manifests", () => {
     const leases = Array.from({ length: MAX_SHARDS }, (_, shard) => leaseOf(named[0], shard));
     const permitted = find("Role", "kvstore").rules.flatMap((rule: Manifest) => rule.resourceNames ?? []);
     const statefulSets = leases.map((_, shard) => (shard === 0 ? "kvstore" : `kvstore-shard-${shard}`));
-    expect(permitted).toEqual([...leases, named[1], ...statefulSets]);
+    const pods = statefulSets.flatMap((set, shard) =>
+      Array.from(
+        { length: MAX_MEMBERS_PER_SHARD * (shard === 0 ? MAX_SHARDS : 1) },
+        (_, ordinal) => `${set}-${ordinal}`,
+      ),
+    );
+    expect(permitted).toEqual([...leases, named[1], ...statefulSets, ...pods]);
     find("Secret", named[1]);
   });
 
