@@ -196,6 +196,12 @@ describe("sources", () => {
     ]);
   });
 
+  it("of commands print through @coracle/base/terminal, but for constants and a raw body", () => {
+    const isCommand = (path: string) => /^(packages\/cli\/src|systems\/\w+\/src\/cli)\//.test(path);
+    const direct = /process\.std(out|err)\.write\((?!([A-Z_]+|body)\))/;
+    expect(offenders(({ path, text }) => isCommand(path) && direct.test(text))).toEqual([]);
+  });
+
   it("have no TODO or similar marker", () => {
     expect(offenders(({ text }) => /\b(TODO|FIXME|XXX|HACK)\b|not implemented/i.test(text))).toEqual([]);
   });

@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { CliError } from "./errors.ts";
 import { installRoot, programsRoot, workspaceRoot } from "./home.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const running = new Map<string, Promise<void>>();
 
@@ -18,7 +19,7 @@ export async function buildPackage(name: string): Promise<void> {
 }
 
 async function runBuild(name: string): Promise<void> {
-  process.stderr.write(`Building ${name} (once)...\n`);
+  writeErr(`Building ${name} (once)...\n`);
   const args = [join(workspaceRoot, "scripts/prepare.mjs"), "--only", name];
   await promisify(execFile)(process.execPath, args).catch(({ message }: Error) => {
     throw new CliError(`${name} could not be built. Run npm run build in ${workspaceRoot}.\n${message}`);

@@ -12,6 +12,7 @@ import { LazyListener } from "./dashboard/lazy-listener.ts";
 import { FOLDER_IN_USE } from "./errors.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
 import { watchSettings } from "./settings-watch.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 async function run(home: Home, options: StartOptions): Promise<void> {
   // Handle the signals from the beginning until the end. By default, a signal would end this process at once and leave
@@ -33,10 +34,10 @@ async function run(home: Home, options: StartOptions): Promise<void> {
   const listener = new LazyListener();
   const record = await publishDaemonRecord(home, cluster, await listener.open());
   const unwatch = watchSettings(home.configFile, settings, cluster, (note) => {
-    if (note !== undefined) process.stderr.write(`${home.configFile}: ${note}\n`);
+    if (note !== undefined) writeErr(`${home.configFile}: ${note}\n`);
     // If the note can't be written, for example to a full disk, that is no reason to end the cluster.
     replaceFile(home.daemonFile, JSON.stringify({ ...record, ...(note !== undefined && { settings: note }) })).catch(
-      ({ message }: Error) => process.stderr.write(`${message}\n`),
+      ({ message }: Error) => writeErr(`${message}\n`),
     );
   });
   await terminated;
@@ -76,6 +77,6 @@ try {
   process.exit(0);
 } catch (error) {
   const { name, message, stack, code } = error as Error & { code?: string };
-  process.stderr.write(`${/^(Cluster|Network|Wal|Cli)Error$/.test(name) ? message : stack}\n`);
+  writeErr(`${/^(Cluster|Network|Wal|Cli)Error$/.test(name) ? message : stack}\n`);
   process.exit(name === "WalError" && code === "locked" ? FOLDER_IN_USE : 1);
 }

@@ -7,6 +7,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import type { OfficialConfig } from "./connect.ts";
 import { type MetricsRule, metricsOf } from "./metrics.ts";
 import { execInPod } from "./pod-streams.ts";
+import { oneLineEach } from "@coracle/base/quote";
 
 export type DetailsRule = (CommandRule | MetricsRule) & {
   /** Maps the title of each column to a field or metric, in the order of the columns. */
@@ -52,7 +53,7 @@ export async function detailsOf(
   const answers = await Promise.all(
     pods.map(async (pod) => [nameOf(pod), await fetchDetails(rule, pod, access).catch(() => undefined)] as const),
   );
-  return new Map(answers.flatMap(([name, details]) => (details ? [[name, details] as const] : [])));
+  return new Map(answers.flatMap(([name, details]) => (details ? [[name, oneLineEach(details)] as const] : [])));
 }
 
 async function fetchDetails(

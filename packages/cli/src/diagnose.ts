@@ -7,6 +7,7 @@ import { podsOfJobs } from "./jobs.ts";
 import { readLog } from "./objects.ts";
 import { podPending } from "./readiness.ts";
 import { ADDRESS_ADVICE } from "./shared-socket.ts";
+import { oneLine } from "@coracle/base/quote";
 
 const EVENTS_PER_POD = 5;
 const LOG_LINES = 8;
@@ -33,7 +34,7 @@ async function diagnosePod(deployment: SystemDeployment, pod: Pod): Promise<stri
 
 async function podEvents({ kube }: SystemDeployment, name: string, namespace: string): Promise<string[]> {
   const { items } = await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${name}` });
-  return items.slice(-EVENTS_PER_POD).map((event) => `  event  ${event.type} ${event.reason}: ${event.message}`);
+  return items.slice(-EVENTS_PER_POD).map((event) => oneLine(`  event  ${event.type} ${event.reason}: ${event.message}`));
 }
 
 interface Run {

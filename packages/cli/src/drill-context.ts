@@ -13,10 +13,11 @@ import {
 } from "./deployment.ts";
 import { drillPluginOf, serverOf, workloadOf } from "./drill-plugin.ts";
 import { CliError } from "./errors.ts";
-import { type ClusterRef, quoted, targetFlags } from "./hints.ts";
+import { type ClusterRef, targetFlags } from "./hints.ts";
 import { ignoring, isPodOf, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
+import { quoted } from "@coracle/base/quote";
 
 export interface OpenDrillContext extends DrillContext {
   /** Ends forwarded ports, and commands that still run. */

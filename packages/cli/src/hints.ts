@@ -3,6 +3,7 @@ import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { type Home, workspaceRoot } from "./home.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** The cluster to which a command refers. */
 export interface ClusterRef {
@@ -94,10 +95,6 @@ export const isCoracleShell = ({ kubeconfig, contextsFile }: Home, env: Variable
 
 /** The file that kubectl uses if KUBECONFIG is not set. */
 export const userKubeconfig = join(homedir(), ".kube", "config");
-
-/** Quotes a word for a POSIX shell, if necessary. */
-export const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** Aligns the comments after the commands. */
 export function aligned(lines: readonly string[]): string[] {

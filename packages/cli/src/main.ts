@@ -5,6 +5,7 @@ import { INTERRUPTED } from "./errors.ts";
 import { createProgram } from "./program.ts";
 import { areInterruptsCaught } from "./supervision/interrupt.ts";
 import { endCommand, exitNow, isSupervised, mayLinger, moduleFailure } from "./supervision/supervised.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (areInterruptsCaught()) return;
@@ -33,7 +34,7 @@ try {
   const isExpected = /^(Cli|Kube|Drill|Backup|Blockchain|KvStore|Mezo|Mojave|Whitewater)Error$/.test(name);
   // The supervisor reports these, once it has seen that no fault is left.
   const isReported = moduleFailure() !== undefined || (isSupervised && exitCode === INTERRUPTED);
-  if (!isReported) process.stderr.write(`${isExpected ? message : stack}\n`);
+  if (!isReported) writeErr(`${isExpected ? message : stack}\n`);
   process.exitCode = exitCode ?? 1;
 }
 

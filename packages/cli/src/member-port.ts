@@ -7,6 +7,7 @@ import type { OfficialConfig } from "./connect.ts";
 import type { DataPod } from "./data-pods.ts";
 import { CliError } from "./errors.ts";
 import { forwardPorts } from "./pod-streams.ts";
+import { oneLine, oneLineEach } from "@coracle/base/quote";
 
 const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_LENGTH = 4 << 20;
@@ -32,7 +33,7 @@ export async function openMemberPort(
       const options = { ...forwarder.reach(name, port), method, path, rejectUnauthorized: false };
       const sent = request({ ...options, signal: AbortSignal.timeout(TIMEOUT_MS) }).on("error", () => {});
       const [response] = await once(sent.end(), "response");
-      return JSON.parse(await bodyOf(response, feature));
+      return oneLineEach(JSON.parse(await bodyOf(response, feature)));
     },
     close: forwarder.stop,
   };
@@ -47,6 +48,6 @@ async function bodyOf(response: IncomingMessage, feature: string): Promise<strin
   const { statusCode = 0 } = response;
   // A POST to an unknown path gets 405.
   if (statusCode === 404 || statusCode === 405) throw new CliError(`it is starting, or its version has no ${feature}`);
-  if (statusCode >= 300) throw new CliError(`HTTP ${statusCode}: ${body.trim().slice(0, 200)}`);
+  if (statusCode >= 300) throw new CliError(`HTTP ${statusCode}: ${oneLine(body.trim().slice(0, 200))}`);
   return body;
 }

@@ -2,6 +2,7 @@
 import { formatBytes } from "@coracle/backup";
 import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { oneLineEach } from "@coracle/base/quote";
 
 export interface MetricsRule {
   /** The port on which the pods serve `/metrics`. */
@@ -39,7 +40,7 @@ async function scrape(
   kube: KubeClient,
 ): Promise<PodSample[]> {
   const answers = pods.filter(isPodReady).map(async (pod) => {
-    const text = await getFromPod(kube, pod, port, "/metrics").catch(() => "");
+    const text = await getRaw(kube, pod, port, "/metrics").catch(() => "");
     return samplesOf(String(text), names).map((sample) => ({ ...sample, pod: nameOf(pod) }));
   });
   return (await Promise.all(answers)).flat();
@@ -79,8 +80,11 @@ const shortfallWarning = (samples: readonly PodSample[]): string =>
   "This store could not be restored in place, which needs room for the old and the new data. " +
   `Enlarge the volume of ${samples.map(({ pod }) => pod).join(", ")} by at least ${formatBytes(Math.max(...samples.map(({ value }) => value)))}.`;
 
-/** A GET through the API server's proxy. JSON is parsed. */
-export function getFromPod(kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> {
+/** A GET through the API server's proxy. JSON is parsed, and each of its strings is one line. */
+export const getFromPod = (kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> =>
+  getRaw(kube, pod, port, path).then(oneLineEach);
+
+function getRaw(kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> {
   const target = `${servesTls(pod, port) ? "https:" : ""}${nameOf(pod)}:${port}`;
   const proxy = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${target}/proxy`;
   return kube.raw({ method: "GET", path: proxy + path, timeoutMs: TIMEOUT_MS });

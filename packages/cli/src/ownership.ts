@@ -5,6 +5,7 @@ import { usageError } from "./errors.ts";
 import { installationOf, isLabelledFor, isOfNeighbour, titleOf } from "./installations/labels.ts";
 import { managerOf, RENDERED_CHART } from "./installations/manager.ts";
 import { ignoring } from "./objects.ts";
+import { nameOr } from "@coracle/base/quote";
 
 /** Others may well provide these, and they outlast an uninstalled release. */
 const PROVIDED_KINDS = new Set(["Namespace", "Secret", "PersistentVolumeClaim"]);
@@ -56,7 +57,7 @@ function adviceFor(deployment: SystemDeployment, managed: KubeObject = {}): stri
     return "Change it or bring it back as it was installed: with helm upgrade --install, or in Git.";
   const namespace = managed.metadata?.annotations?.["meta.helm.sh/release-namespace"] ?? namespaceOf(deployment);
   return (
-    `Upgrade it with Helm: helm upgrade ${release} CHART --namespace ${namespace} --reset-then-reuse-values\n` +
+    `Upgrade it with Helm: helm upgrade ${nameOr(release, "RELEASE")} CHART --namespace ${nameOr(namespace, "NAMESPACE")} --reset-then-reuse-values\n` +
     `CHART is dist/charts/${deployment.system.name} (docs/guides/helm.md), or your own chart if it has that as a subchart.`
   );
 }

@@ -1,6 +1,8 @@
 /** Shows the progress of steps: as a live list on a terminal, otherwise as plain lines. */
 import { Listr } from "listr2";
 import { INTERRUPTED } from "./errors.ts";
+import { writeErr } from "@coracle/base/terminal";
+import { escapeControls } from "@coracle/base/quote";
 
 export interface Step {
   readonly title: string;
@@ -46,7 +48,7 @@ export async function runStep<T>(
 /** If Ctrl-C ends the command during `work`, its last words are `advice`. */
 export function adviseOnInterrupt<T>(advice: string, work: () => Promise<T>): Promise<T> {
   const advise = (): void => {
-    process.once("exit", () => process.stderr.write(`${advice}\n`));
+    process.once("exit", () => writeErr(`${advice}\n`));
     // Any other listener cleans up, and exits by itself.
     if (process.listenerCount("SIGINT") === 0) process.exit(INTERRUPTED);
   };
@@ -56,10 +58,10 @@ export function adviseOnInterrupt<T>(advice: string, work: () => Promise<T>): Pr
 
 async function runLive(steps: readonly Step[]): Promise<void> {
   const tasks = steps.map(({ title, run }) => ({
-    title,
+    title: escapeControls(title),
     task: (_: unknown, task: { output: string }) =>
       run((detail) => {
-        task.output = detail;
+        task.output = escapeControls(detail);
       }),
   }));
   const exitsOnInterrupt = !steps.some((step) => step.handlesInterrupt);
@@ -83,7 +85,7 @@ function correctExitCode(): void {
 
 async function runPlain(steps: readonly Step[]): Promise<void> {
   for (const { title, run } of steps) {
-    process.stderr.write(`${title}\n`);
-    await run((detail) => void process.stderr.write(`  ${detail}\n`));
+    writeErr(`${title}\n`);
+    await run((detail) => writeErr(`  ${detail}\n`));
   }
 }

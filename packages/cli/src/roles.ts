@@ -8,6 +8,7 @@ import { officialConfig } from "./connect.ts";
 import type { SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
+import { oneLineEach } from "@coracle/base/quote";
 
 /** How the roles of a system's pods are determined. */
 export type RoleRule = {
@@ -85,7 +86,7 @@ async function rolesByCommand(
 
 function parseRoles(output: string): Roles | undefined {
   try {
-    return new Map(Object.entries(JSON.parse(output) as Record<string, string>));
+    return new Map(Object.entries(oneLineEach(JSON.parse(output)) as Record<string, string>));
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 /** Says why a pod is not ready, in a few words. Pure. */
 import { isPodReady } from "@coracle/kube";
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
+import { oneLineEach } from "@coracle/base/quote";
 
 /** Every container waits for these at first. */
 const normalWaitingReasons = new Set(["ContainerCreating", "PodInitializing"]);
@@ -9,7 +10,7 @@ const normalWaitingReasons = new Set(["ContainerCreating", "PodInitializing"]);
 export function whyNotReady(pod: Pod, ownReason?: string): string | undefined {
   if (pod.metadata?.deletionTimestamp) return "is stopping";
   if (isPodReady(pod)) return undefined;
-  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = oneLineEach(pod.status) ?? {};
   const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unscheduled) return `waits for a node: ${unscheduled.message ?? unscheduled.reason ?? "none fits"}`;
   // Only the node controller takes the readiness of a pod whose kubelet last called all its containers ready.

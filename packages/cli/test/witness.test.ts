@@ -90,5 +90,5 @@ test.each(["; echo foreign", "$(id)", "`id`", "\nid", " --server=other", " other
 
 test("a pod's phrases lose their control characters", async () => {
   const [report] = await ask({ problem: "a\r\nb", missing: [{ reason: "c\u001b[2K\u202ed" }, null] });
-  expect([report.problem, report.missing[0].reason]).toEqual(["a b", "c [2K d"]);
+  expect([report.problem, report.missing[0].reason]).toEqual(["a b", "c\\u001b[2K\\u202ed"]);
 });

@@ -5,6 +5,7 @@
 import type { TimeSlice } from "./recorder.ts";
 import { SLICE_MS } from "./recorder.ts";
 import type { DrillReport } from "./report.ts";
+import { escapeMarkup } from "./markup.ts";
 
 const SIZE = { width: 1000, height: 320, left: 52, right: 24, top: 26, bottom: 44 } as const;
 const MAX_POINTS = 600;
@@ -119,8 +120,8 @@ function faultsWithLabelSpace(scale: Scale, faults: readonly Fault[]): ReadonlyS
 function faultMarker(scale: Scale, { atMs, fault, firstWriteMs = 0 }: Fault, hasLabel: boolean): string {
   const [x, end] = [scale.x(atMs), scale.x(atMs + firstWriteMs)];
   const height = SIZE.height - SIZE.bottom - SIZE.top;
-  const name = hasLabel ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${fault}</text>` : "";
+  const name = hasLabel ? `<text x="${x}" y="${SIZE.top - 8}" text-anchor="middle">${escapeMarkup(fault)}</text>` : "";
   const band = `<rect x="${x}" y="${SIZE.top}" width="${(Number(end) - Number(x)).toFixed(1)}" height="${height}" fill="var(--fault)" opacity=".25"/>`;
-  const tooltip = `<title>${fault} at ${(atMs / 1000).toFixed(1)} s: ${Math.round(firstWriteMs)} ms to the first write</title>`;
+  const tooltip = `<title>${escapeMarkup(fault)} at ${(atMs / 1000).toFixed(1)} s: ${Math.round(firstWriteMs)} ms to the first write</title>`;
   return `<g>${tooltip}${band}<line x1="${x}" x2="${x}" y1="${SIZE.top}" y2="${SIZE.height - SIZE.bottom}" stroke="var(--fault)"/>${name}</g>`;
 }

@@ -5,6 +5,7 @@
 import { endWithReader, outliveReader } from "./output.ts";
 import { setPrivateUmask } from "./private-files.ts";
 import { codeOf, reasonOf } from "./reason.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 export interface Program {
   readonly name: string;
@@ -27,7 +28,7 @@ export async function runProgram({ name, exitCodes, isServer, run }: Program): P
     const exitCode = await run();
     if (exitCode !== undefined) process.exitCode = exitCode;
   } catch (error) {
-    process.stderr.write(`${name}: ${reasonOf(error)}\n`);
+    writeErr(`${name}: ${reasonOf(error)}\n`);
     process.exitCode = exitCodes[codeOf(error) ?? ""] ?? 1;
     // After a failed start, open handles could keep the process alive.
     if (isServer) process.exit();

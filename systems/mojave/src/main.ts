@@ -3,6 +3,7 @@ import { endWithReader, outliveReader } from "@coracle/pod/output";
 import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
 import { codeOf } from "./errors.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** Load only the program that is needed: loading another one's modules takes longer than most commands take to run. */
 const PROGRAMS = {
@@ -32,7 +33,7 @@ export async function main(
     const run = await PROGRAMS[name]();
     process.exitCode = await run(argv);
   } catch (error) {
-    process.stderr.write(`mojave-${name}: ${reasonOf(error)}\n`);
+    writeErr(`mojave-${name}: ${reasonOf(error)}\n`);
     // A program that could not start may have opened things that keep the process alive.
     process.exit(EXIT_CODES[codeOf(error) ?? ""] ?? 1);
   }

@@ -11,6 +11,7 @@ import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
 import { serveAgent } from "./serve.ts";
 import { type Flags, type Subcommand, subcommands } from "./subcommands.ts";
+import { escapeControls } from "@coracle/base/quote";
 
 const stopSignals = ["SIGINT", "SIGTERM"] as const;
 
@@ -47,13 +48,13 @@ export async function runBackupsCommand(
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
-    stderr.write(`${messageOf(error)}\n`);
+    stderr.write(`${escapeControls(messageOf(error))}\n`);
     return 1;
   }
 }
 
 async function run(system: BackupSystem, subcommand: Subcommand, flags: Flags, io: CommandIo): Promise<number> {
-  const log = (line: string) => void (flags.out === "-" ? io.stderr : io.stdout).write(`${line}\n`);
+  const log = (line: string) => void (flags.out === "-" ? io.stderr : io.stdout).write(`${escapeControls(line)}\n`);
   try {
     const target = {
       shard: flags.shard === undefined ? undefined : parseShard(flags.shard),

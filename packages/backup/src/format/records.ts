@@ -4,6 +4,7 @@ import type { BaseFacts, LogEvent } from "../source.ts";
 import { RANGE_NAME } from "./block-range.ts";
 import { FILE_NAME } from "./names.ts";
 import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
+import { oneLine, oneLineEach } from "@coracle/base/quote";
 
 /** A manifest of this size names 4 TiB of blocks. */
 export const MAX_RECORD_BYTES = 16 << 20;
@@ -124,10 +125,16 @@ export function encodeRecord(key: string, record: Manifest | EventsRecord | Owne
   return Buffer.from(JSON.stringify({ ...content, sha256: checksumOf(key, content) }));
 }
 
-export const decodeManifest = (key: string, bytes: Buffer) => decode(key, bytes, isManifest) as Manifest;
-export const decodeEvents = (key: string, bytes: Buffer) => decode(key, bytes, isEventsRecord) as EventsRecord;
-export const decodeOwner = (key: string, bytes: Buffer) => decode(key, bytes, isOwnerRecord) as OwnerRecord;
-export const decodeParent = (key: string, bytes: Buffer) => decode(key, bytes, isParentRecord) as ParentRecord;
+/** Whoever may write to the destination chooses the phrases that listings show, so each is made one line. */
+export function decodeManifest(key: string, bytes: Buffer): Manifest {
+  const manifest = decode(key, bytes, isManifest) as Manifest;
+  const { release, facts } = manifest;
+  return { ...manifest, release: oneLine(release), facts: { ...facts, summary: oneLine(facts.summary) } };
+}
+
+export const decodeEvents = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isEventsRecord)) as EventsRecord;
+export const decodeOwner = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isOwnerRecord)) as OwnerRecord;
+export const decodeParent = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isParentRecord)) as ParentRecord;
 
 const checksumOf = (key: string, content: object) => checksum(key, JSON.stringify(content)).toString("hex");
 

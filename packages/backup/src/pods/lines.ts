@@ -8,6 +8,7 @@
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { olderProgressIn } from "./older-lines.ts";
+import { oneLine } from "@coracle/base/quote";
 
 export const JSON_LINES_VARIABLE = { name: "CORACLE_JSON_LINES", value: "true" } as const;
 
@@ -26,7 +27,7 @@ export interface PodLine<Result> {
 export function parsePodLine<Result>(line: string): PodLine<Result> {
   const object = objectIn(line);
   const progress = object ? object.progress : olderProgressIn(line);
-  if (typeof progress === "string") return { progress };
+  if (typeof progress === "string") return { progress: oneLine(progress) };
   return object ? { result: object as Result } : { text: line };
 }
 

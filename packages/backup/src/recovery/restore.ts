@@ -6,6 +6,7 @@ import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
 import { formatTime } from "../units.ts";
 import { type ArchiveOptions, type FetchResult, fetchBackup } from "./fetch.ts";
+import { quoted } from "@coracle/base/quote";
 
 const RECORD_TIMEOUT_MS = 90_000;
 
@@ -85,7 +86,7 @@ async function keepPresent(system: BackupSystem, options: RestoreBackupOptions):
   try {
     const { store, timeMs } = await archivePresent(system, { ...options, ...keepIn }, { isLogEnough: true });
     log?.(
-      `The present data is archived. To get it back, restore with --store ${store} --to-time ${formatTime(timeMs)}`,
+      `The present data is archived. To get it back, restore with --store ${quoted(store)} --to-time ${formatTime(timeMs)}`,
     );
     return { url: keepIn.destination.url, store, timeMs };
   } catch (cause) {

@@ -1,4 +1,5 @@
 /** What a member says about its witness, the ConfigMap or the Lease that records how far its store has come. */
+import { isObjectName, oneLine } from "../quote.ts";
 
 export const WITNESS_PATH = "/witness";
 
@@ -24,7 +25,6 @@ export interface WitnessReport {
   readonly problem?: string | undefined;
 }
 
-const OBJECT_NAME = /^[a-z\d][a-z\d.-]{0,252}$/;
 const OWN_ANNOTATION = /^(?:[a-z][a-z-]*\.)?coracle\.dev\/[\w.-]+(?:-|=[\w.,-]*)$/;
 const MALFORMED = "no command is offered, since the witness or this member's report is malformed";
 
@@ -36,7 +36,7 @@ export const isWellFormedConsent = (consent: unknown): boolean =>
   typeof consent === "string" && consent.split(" ").every((word) => OWN_ANNOTATION.test(word));
 
 const isNameOrAbsent = (name: unknown): boolean =>
-  name === undefined || (typeof name === "string" && OBJECT_NAME.test(name));
+  name === undefined || isObjectName(name);
 
 /** Reads a pod's answer. In the result, names and consents are safe in a command, and phrases on a terminal. */
 export function parseWitnessReport(answer: unknown): WitnessReport | undefined {
@@ -65,6 +65,4 @@ function parseMissing(
   };
 }
 
-/** Control characters could rewrite the screen, or begin a line that looks like our own advice. */
-const phraseOf = (text: unknown): string =>
-  typeof text === "string" ? text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, " ") : "";
+const phraseOf = (text: unknown): string => (typeof text === "string" ? oneLine(text) : "");

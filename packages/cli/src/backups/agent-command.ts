@@ -11,6 +11,7 @@ import { CliError } from "../errors.ts";
 import { type Agent, readyPodOf } from "./agent.ts";
 import type { Selection } from "./archive.ts";
 import { asSeenHere, urlOf } from "./settings.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** The exit code if the container or the connection has ended. */
 const KILLED = 137;
@@ -72,7 +73,7 @@ async function start(
   errorOutput?: PassThrough,
 ): Promise<{ output: Readable; failure: Promise<Error | undefined> }> {
   const pod = await readyPodOf(agent).catch((cause: Error) => {
-    const advice = `Its backups can be read without it: --from '${urlOf(agent.settings)}'`;
+    const advice = `Its backups can be read without it: --from ${quoted(urlOf(agent.settings))}`;
     throw new CliError(`The backup agent is down: ${cause.message}. ${advice}`, { cause });
   });
   // The key goes through stdin, since arguments appear in the API server's audit log. A failing input disconnects.

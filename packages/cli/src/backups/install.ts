@@ -10,7 +10,7 @@ import { applyAll } from "../apply/all.ts";
 import { dryRun } from "../apply/dry-run.ts";
 import { itemName, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
-import { type ClusterRef, quoted } from "../hints.ts";
+import { type ClusterRef } from "../hints.ts";
 import { agentName } from "../installations/labels.ts";
 import { renameManifest } from "../installations/rename.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
@@ -26,6 +26,7 @@ import { cronJobs } from "./jobs.ts";
 import type { AgentSettings } from "./settings.ts";
 import type { Setup, SetupFlags } from "./setup.ts";
 import { trialName } from "./trial.ts";
+import { quoted } from "@coracle/base/quote";
 
 const volumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 const claims = resources.persistentVolumeClaims;

@@ -6,7 +6,6 @@ import { columns } from "@coracle/base/cli";
 import { installationIn, originOf } from "../backup-context.ts";
 import { namespaceOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { quoted } from "../hints.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects.ts";
 import { type Agent, askAgent } from "./agent.ts";
@@ -17,6 +16,7 @@ import { backupsDir, backupsIn, isStale } from "./folders.ts";
 import { listByJob } from "./jobs.ts";
 import type { RestoreInputs } from "./restore-plan.ts";
 import { urlOf } from "./settings.ts";
+import { quoted } from "@coracle/base/quote";
 
 export interface Latest extends Pick<RestoreInputs, "source" | "from"> {
   /** Says which backup is taken, and why. */

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { constants, hostname } from "node:os";
 import { join } from "node:path";
 import type { Home } from "../home.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -29,7 +30,7 @@ export async function removeAbandonedScratch(home: Pick<Home, "dir">): Promise<v
     if (host !== hostname() || startTicks === undefined) continue;
     if ((await loadIdentity()).isAlive({ pid: Number(pid), startTicks })) continue;
     await rm(join(scratchDir(home), name), { recursive: true, force: true }).catch((error: Error) =>
-      process.stderr.write(`A killed command has left decrypted data that can't be removed: ${error.message}\n`),
+      writeErr(`A killed command has left decrypted data that can't be removed: ${error.message}\n`),
     );
   }
 }

@@ -11,6 +11,7 @@ import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 export async function findSystemWithBackups(name: string): Promise<System> {
   const system = await findSystem(name);
@@ -42,6 +43,6 @@ export function stepsOf(call: CommandContext, deployment: SystemDeployment): Run
   return (title, run) => {
     const runWith = async (log: (line: string) => void) =>
       run(await backupContextOf(call, deployment, { log, timeoutMs }));
-    return title === undefined ? runWith((line) => process.stderr.write(`${line}\n`)) : runStep(title, runWith);
+    return title === undefined ? runWith((line) => writeErr(`${line}\n`)) : runStep(title, runWith);
   };
 }

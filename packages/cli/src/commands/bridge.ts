@@ -7,6 +7,7 @@ import { leaderPod } from "../leader-pod.ts";
 import { type PodCommand, pipeInPod } from "../pod-streams.ts";
 import { type BridgeRule, findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { oneLineEach } from "@coracle/base/quote";
 
 /** The exit code of an audit that could not be made. 1 means that it has found a difference. */
 const AUDIT_FAILED = 3;
@@ -23,8 +24,19 @@ export async function audit(call: CommandContext, [name = ""]: readonly string[]
   if (!report.isClean) process.exitCode = 1;
 }
 
+/** The commands of mezo and mojave that pay a shortfall. */
+const PAYMENTS = [
+  /^cast send 0x\w+ 'transfer\(address,uint256\)' 0x\w+ \d+ --chain \d+ --interactive( +#[\w :]*)?$/,
+  /^bitcoin-cli -named send outputs='\[\{"\w+": [\d.]+\}, \{"data": "\w+"\}\]'$/,
+];
+
+/** A pod writes the command, and an administrator pastes it. */
+export const isPayment = (command: string): boolean => PAYMENTS.some((form) => form.test(command));
+
 export async function cover(call: CommandContext, [name = ""]: readonly string[]) {
   const report = await runAudit(call, name);
+  if (report.cover?.payments.some(({ command }) => !isPayment(command)))
+    throw new CliError(`Pay nothing: a pod of ${name} offers a command that is no payment. Check that it runs your image.`, { exitCode: AUDIT_FAILED });
   call.output.result(report, () => coverText(report, call.options.force === true));
   if (!report.isClean || report.cover) process.exitCode = 1;
 }
@@ -65,7 +77,7 @@ async function runInBridgePod<Answer>(
   const result = await pipeInPod(config, { ...target, command, output });
   // An audit that finds a difference prints its report and fails, so the exit code does not tell if there is one.
   try {
-    return JSON.parse(Buffer.concat(chunks).toString()) as Answer;
+    return oneLineEach(JSON.parse(Buffer.concat(chunks).toString())) as Answer;
   } catch {
     throw new CliError(
       result.output.trim() || `${command.join(" ")} ended with ${result.code} in ${target.pod}, without an answer.`,

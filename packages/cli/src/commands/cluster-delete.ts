@@ -6,6 +6,7 @@ import { lossesText } from "../losses/find.ts";
 import { keepOptionsOf, keptText } from "../losses/keep.ts";
 import { clusterLosses, deleteCluster } from "../removal/cluster.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 export async function clusterDelete({ home, output, options }: CommandContext): Promise<void> {
   const keepOptions = keepOptionsOf(options);
@@ -27,6 +28,6 @@ async function isWanted(home: Home): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
   // People also delete a cluster because it no longer answers.
   const losses = await clusterLosses(home).catch(() => []);
-  if (losses.length > 0) process.stderr.write(`${lossesText(losses)}\n`);
+  if (losses.length > 0) writeErr(`${lossesText(losses)}\n`);
   return isConfirmed(`Delete the cluster in ${home.dir} with all objects and volumes?`);
 }

@@ -6,6 +6,7 @@ import { faultNames, injectedNames } from "@coracle/drill";
 import { usageError } from "../errors.ts";
 import { SYSTEMS } from "./help-sections.ts";
 import type { CommandDefinition } from "./types.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 interface Flag {
   readonly names: readonly string[];
@@ -34,7 +35,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 };
 
 export function completion(commands: readonly CommandDefinition[], [shell = ""]: readonly string[]): void {
-  process.stdout.write(completionScript(commands, shell));
+  writeOut(completionScript(commands, shell));
 }
 
 export function completionScript(commands: readonly CommandDefinition[], shell: string): string {

@@ -23,6 +23,7 @@ import { withOtherManifests } from "../removal/other-manifests.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
 import { requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
 export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
@@ -65,7 +66,7 @@ export async function down(call: CommandContext, [name = ""]: readonly string[])
     });
     await runStep("Wait until its pods have ended", (log) => waitUntilGone(deployment, toDelete, timeoutMs, log));
   } catch (error) {
-    if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
+    if (kept.length > 0) writeErr(`${keptText(kept)}\n`);
     throw error;
   }
   output.result({ ...report, deleted: names, dataDeleted: deletesData, kept }, () =>
@@ -110,7 +111,7 @@ async function lossesOf(
 /** Asks only on a terminal: a script has said what it wants with `--delete-data`. */
 async function confirm({ options }: CommandContext, target: string, losses: readonly Loss[]): Promise<void> {
   if (losses.length === 0) return;
-  process.stderr.write(`${lossesText(losses)}\n`);
+  writeErr(`${lossesText(losses)}\n`);
   refuseUnsafe(losses, options.force === true);
   if (options.yes === true || !process.stdin.isTTY || (await isConfirmed(`Delete ${target} with all its data?`)))
     return;

@@ -54,6 +54,7 @@ import { undoAbandoned, undoRecorder } from "../supervision/undo-log.ts";
 import type { System } from "../systems.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
@@ -145,7 +146,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   } finally {
     drillContext?.close();
     if (copy.dir)
-      process.stderr.write(`The volumes from before the drill are kept until you delete them: ${copy.dir}\n`);
+      writeErr(`The volumes from before the drill are kept until you delete them: ${copy.dir}\n`);
   }
 }
 
@@ -199,7 +200,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
   const settings = { ...drillSettings(options), workloads: workloadsOf(plugin, options) };
   const isWiping = options.fault === undefined || mayWipe(settings.faults);
   return async (drillRun) => {
-    if (isWiping && plugin.allowWipe && options.context === undefined) process.stderr.write(`${WIPE_NOTICE}\n`);
+    if (isWiping && plugin.allowWipe && options.context === undefined) writeErr(`${WIPE_NOTICE}\n`);
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
     const start = system.folder !== undefined && { startTimeoutMs: Math.min(START_TIMEOUT_MS, settings.timeoutMs) };
     const drillOptions = {
@@ -235,7 +236,7 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
   const scenarios = Array.from({ length: repeat }, () => named).flat();
   return async (drillRun) => {
     const { system, cluster, signal, dataChecks } = drillRun;
-    if (options.fault === undefined && named.includes("wipe")) process.stderr.write(`${wipeNotice(named)}\n`);
+    if (options.fault === undefined && named.includes("wipe")) writeErr(`${wipeNotice(named)}\n`);
     const context = { ...drillRun.drillContext, ownFolder: drillRun.ownFolder };
     const drillOptions = { system: shortName(system), cluster, plugin, context, scenarios, ...common, signal };
     const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>

@@ -1,7 +1,7 @@
 /** Tells users without kubectl how to install it. Nothing is downloaded here; the user runs the commands. */
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
-import { quoted } from "../hints.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** The version of Kubernetes that the embedded cluster follows. */
 export const KUBECTL_RELEASE = "v1.36.0";

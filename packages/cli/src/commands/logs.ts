@@ -8,6 +8,7 @@ import { findDeployment } from "../find-deployment.ts";
 import { numberOption } from "../options.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 
 /**
  * Prints the logs of all pods of a system. Each line begins with the name of its pod. With `--follow`, continues until
@@ -29,8 +30,8 @@ async function printLog(kube: KubeClient, pod: Pod, width: number, options: LogO
   const prefix = `${name.padEnd(width)}  `;
   try {
     const log = await kube.logs(name, { namespace, container: mainContainerName(pod), ...options });
-    for await (const line of readLines(log, { includeUnfinished: true })) process.stdout.write(`${prefix}${line}\n`);
+    for await (const line of readLines(log, { includeUnfinished: true })) writeValue(`${prefix}${line}\n`);
   } catch (error) {
-    process.stderr.write(`${prefix}(no log: ${(error as Error).message})\n`);
+    writeErr(`${prefix}(no log: ${(error as Error).message})\n`);
   }
 }

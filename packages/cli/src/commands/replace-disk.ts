@@ -20,6 +20,7 @@ import { inventoryOf, isClaim } from "../removal/inventory.ts";
 import { findSystem } from "../systems.ts";
 import { witnessesOf } from "../witness.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 interface Disk {
   readonly deployment: SystemDeployment;
@@ -47,7 +48,7 @@ export async function replaceDisk(call: CommandContext, [name = "", member = ""]
     losses = await check(call, context, disk);
   }
   const kept = losses.length === 0 ? [] : await keep(call, context, disk, losses);
-  if (kept.length > 0) process.stderr.write(`${keptText(kept)}\n`);
+  if (kept.length > 0) writeErr(`${keptText(kept)}\n`);
   const advice = `If ${member} has its new disk, it catches up by itself. If coracle status does not show it ready later, run the same command again.`;
   await adviseOnInterrupt(advice, () =>
     runStep(`Replace ${target}`, (log) => replace(call, withLog(context, log), disk)),
@@ -77,7 +78,7 @@ async function check(
   const losses = [...(await findLosses(deployment, context, { kind: "delete", pods: [nameOf(pod)] }))];
   if (losses.every(({ kind }) => kind === "keys") && !copiesOf(pod, await podsOf(deployment)).some(isPodReady))
     losses.push({ kind: "data", text: `No other member with the data of ${nameOf(pod)} is ready.` });
-  if (losses.length > 0) process.stderr.write(`${lossesText(losses)}\n`);
+  if (losses.length > 0) writeErr(`${lossesText(losses)}\n`);
   const isPartial = claims.length < claimsOfPod(pod).length;
   if (options.force === true || losses.every(({ kind }) => kind === "keys" && isPartial)) return losses;
   throw new CliError("Nothing was changed. To accept this loss, add --force");

@@ -9,7 +9,7 @@ import { connect } from "../connect.ts";
 import { namespaceOf, refOf } from "../deployment.ts";
 import { type CliError, usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
-import { coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { coracleCommand, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
@@ -18,6 +18,8 @@ import { ignoring } from "../objects.ts";
 import { adviseOnInterrupt } from "../progress.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
+import { quoted } from "@coracle/base/quote";
 
 const UNCHANGED = "Nothing was changed.";
 const INTERRUPTED_RESTORE = "The restore may be unfinished. Keep clients away, and run the same command again.";
@@ -39,13 +41,13 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   const requested = { ...request, source, clusterRef: call, deployment, step: stepsOf(call, deployment) };
   const agent = request.isLatest ? await findAgent(deployment).catch(ignoring("forbidden")) : undefined;
   const latest = agent && (await findLatest(requested, agent, (from) => commandFrom(call, requested, from)));
-  if (latest) process.stderr.write(`${latest.reason}\n`);
+  if (latest) writeErr(`${latest.reason}\n`);
   const inputs = { ...requested, ...(latest && { source: latest.source, from: latest.from }) };
   const plan = await planRestore(inputs);
   const target = `${scopeIn(titleOf(deployment.system))} in namespace ${namespaceOf(deployment)}`;
   if (request.isDryRun) return showDryRun(call, inputs, plan, target);
 
-  for (const line of previewOf(plan)) process.stderr.write(`${line}\n`);
+  for (const line of previewOf(plan)) writeErr(`${line}\n`);
   refuseUnsafe(plan.losses ?? [], request.isForced);
   const confirm = async (question: string): Promise<void> => {
     if (!request.isConfirmed && !(await isConfirmed(question))) throw notConfirmed(call, name, scope);

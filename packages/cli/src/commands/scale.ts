@@ -13,6 +13,7 @@ import { scaleWarning } from "../scale-warning.ts";
 import { shardsState } from "../shards.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const POLL_MS = 500;
 
@@ -40,7 +41,7 @@ export async function scale(call: CommandContext, [name = ""]: readonly string[]
       statefulSetPerShard: options.statefulsetPerShard === true || undefined,
     };
     const warning = scaleWarning((await getCurrent<StatefulSet>(deployment, set)).metadata ?? {}, request);
-    if (warning) process.stderr.write(`${warning}\n`);
+    if (warning) writeErr(`${warning}\n`);
     const title = `Scale ${name} in namespace ${namespace} to ${shards} shard${shards > 1 ? "s" : ""}`;
     const report = await runStep(title, (log) =>
       scaleShards(

@@ -3,11 +3,12 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
-import { quoted } from "../hints.ts";
 import { programsRoot, workspaceRoot } from "../home.ts";
 import { standInFolders } from "../stand-in/folders.ts";
 import { kubectlAdvice, programFolder } from "./env-kubectl.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
+import { quoted } from "@coracle/base/quote";
 
 export async function kubeconfig({ home, output }: CommandContext): Promise<void> {
   if (!(await runningDaemon(home))) throw new CliError("No cluster runs here. Start one: coracle cluster start");
@@ -21,7 +22,7 @@ export async function env({ home, output, options: { as, namespace, release } }:
   const folders = [...standIns, workspaceRoot, ...commands, programFolder(home.dir)].filter(existsSync);
   const advice = kubectlAdvice(home.dir);
   // Print this to stderr, since a shell evaluates the standard output.
-  if (advice) process.stderr.write(`${advice}\n`);
+  if (advice) writeErr(`${advice}\n`);
   const files = [...(as === undefined ? [] : [home.contextsFile]), home.kubeconfig];
   // Without the flag, the shell goes back to the usual namespaces.
   const scope = namespace || process.env.CORACLE_NAMESPACE ? { CORACLE_NAMESPACE: String(namespace ?? "") } : undefined;

@@ -15,6 +15,7 @@ import { hasDrillModule, type System, systemNames } from "../systems.ts";
 import { supervisedResult } from "./supervised.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */
@@ -31,10 +32,10 @@ export async function status(call: CommandContext, [name]: readonly string[]): P
       name === undefined ? await allSummaries(kube, call) : await summariesOf(kube, await systemOf(call, name), call);
     shareResult(summaries);
     const activeFaults = context === undefined ? await activeFaultsText(kube) : "";
-    const start = isWatching && process.stdout.isTTY ? CLEAR_SCREEN : "";
+    if (isWatching && process.stdout.isTTY && options.json !== true) process.stdout.write(CLEAR_SCREEN);
     output.result(
       name === undefined ? summaries : summaries[0],
-      () => `${start}${statusText(summaries, name, call, isOwn)}${activeFaults}`,
+      () => `${statusText(summaries, name, call, isOwn)}${activeFaults}`,
     );
     if (isWatching) await delay(PAUSE_MS);
   } while (isWatching);
@@ -57,7 +58,7 @@ async function allSummaries(kube: KubeClient, call: CommandContext): Promise<Sum
   const summaries = names.map((name) =>
     listedSummaries(kube, name, call).catch((error: Error) => {
       if (!(error instanceof CliError) && error.name !== "DrillError") throw error;
-      process.stderr.write(`${name} is left out. ${error.message}\n`);
+      writeErr(`${name} is left out. ${error.message}\n`);
       return [];
     }),
   );

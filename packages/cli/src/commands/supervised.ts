@@ -7,16 +7,17 @@ import { type Ending, supervise } from "../supervision/supervisor.ts";
 import { undoAbandoned } from "../supervision/undo-log.ts";
 import { findSystem, hasDrillModule } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** Every drill has a supervisor, since every drill may be killed. */
 export async function supervisedDrill(call: CommandContext, args: readonly string[]): Promise<void> {
   if (isSupervised) return (await import("./drill.ts")).drill(call, args);
   using _ = catchInterrupts();
   const { exitCode = INTERRUPTED, failure } = await supervise(process.argv.slice(2));
-  if (failure) process.stderr.write(`${failure}\n`);
+  if (failure) writeErr(`${failure}\n`);
   await undoAbandoned(call);
-  if (failure) process.stderr.write("There is no verdict. Any fault under way was undone.\n");
-  else if (exitCode === INTERRUPTED) process.stderr.write(`${INTERRUPTED_MESSAGE}\n`);
+  if (failure) writeErr("There is no verdict. Any fault under way was undone.\n");
+  else if (exitCode === INTERRUPTED) writeErr(`${INTERRUPTED_MESSAGE}\n`);
   process.exitCode = failure ? NO_VERDICT : exitCode;
 }
 

@@ -5,6 +5,7 @@ import { refuseMismatch } from "../namespaces/choose.ts";
 import { execInPod } from "../pod-streams.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
+import { oneLineEach } from "@coracle/base/quote";
 
 /**
  * `coracle switchover`: changes the leader by running the system's own command in the leader's pod. This works on every
@@ -24,7 +25,7 @@ export async function switchover(call: CommandContext, [name = ""]: readonly str
   const config = await officialConfig(call);
   const result = await execInPod(config, { ...leader, command: [...command, "--json", ...to, ...shard] });
   if (result.code !== 0) throw new CliError(result.output.trim());
-  const outcome = JSON.parse(result.output) as Outcome;
+  const outcome = oneLineEach(JSON.parse(result.output)) as Outcome;
   output.result(outcome, () => outcomeText(outcome));
 }
 

@@ -29,6 +29,7 @@ import type { System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
 import { rememberValues, requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /**
  * Starts a system, either on the cluster of `--context` or on the embedded cluster, which is started if necessary. Then
@@ -56,7 +57,7 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const pullsImages = !isEmbedded && !(await isEmbeddedCluster(kube));
   const deployment = pullsImages ? withoutPublicPulls(sharded) : sharded;
   const mismatch = contextMismatch(kube, system, namespaceOf(deployment));
-  if (mismatch) process.stderr.write(`${mismatch}\n`);
+  if (mismatch) writeErr(`${mismatch}\n`);
   await refuseDowngrade(deployment);
   const agent = backupFlags === "off" ? undefined : await planAgent(call, deployment, backupFlags);
   const objects = deployment.items.map(({ object }) => object);
@@ -64,8 +65,8 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
     ...(daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment)),
     ...(await inspectCapacity(deployment)),
   ];
-  if (warnings.length > 0) process.stderr.write(`${findingsText(warnings)}\n`);
-  if (agent) for (const note of await prepareFiles(agent)) process.stderr.write(`${note}\n`);
+  if (warnings.length > 0) writeErr(`${findingsText(warnings)}\n`);
+  if (agent) for (const note of await prepareFiles(agent)) writeErr(`${note}\n`);
   await rememberFolder(home, system);
   const applied = pullsImages ? withoutPublicPulls(await withRolloutGuard(sharded)) : deployment;
   await runStep(`Apply ${system.name}`, (report) =>

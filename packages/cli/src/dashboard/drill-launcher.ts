@@ -7,10 +7,11 @@ import { join } from "node:path";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
+import { quoted } from "@coracle/base/quote";
 
 const program = join(programsRoot, "packages/cli/bin/coracle.js");
 /** Few, since the browser needs this machine too. */

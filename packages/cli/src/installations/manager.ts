@@ -1,5 +1,6 @@
 /** Tells from an object's labels and annotations which tool keeps it as it is. Pure. */
 import type { KubeObject } from "@coracle/kube";
+import { nameOr } from "@coracle/base/quote";
 
 export const helmReleaseOf = ({ metadata }: KubeObject): string | undefined =>
   metadata?.annotations?.["meta.helm.sh/release-name"] ?? metadata?.labels?.["app.kubernetes.io/instance"];
@@ -13,6 +14,6 @@ export function managerOf({ metadata }: KubeObject): string | undefined {
   if (isArgo || marks["argocd.argoproj.io/tracking-id"] || marks["argocd.argoproj.io/instance"]) return "Argo CD";
   if (marks["kustomize.toolkit.fluxcd.io/name"] || marks["helm.toolkit.fluxcd.io/name"]) return "Flux";
   const release = marks["meta.helm.sh/release-name"];
-  if (release) return `the Helm release ${release}`;
+  if (release) return `the Helm release ${nameOr(release, "with a malformed name")}`;
   return marks["app.kubernetes.io/managed-by"] === "Helm" ? RENDERED_CHART : undefined;
 }

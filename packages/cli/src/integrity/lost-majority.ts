@@ -3,6 +3,7 @@ import type { LostMajority } from "@coracle/base/integrity";
 import { nameOf } from "@coracle/kube";
 import type { DataPod } from "../data-pods.ts";
 import { type ClusterRef, kubectlCommand } from "../hints.ts";
+import { nameOr } from "@coracle/base/quote";
 
 export interface SalvageCommands {
   /** Restarts all members, and lets the damaged ones cut their logs. */
@@ -16,7 +17,7 @@ export function salvageCommands(pods: readonly DataPod[], clusterRef: ClusterRef
   const owner = ownerReferences?.find(({ kind }) => kind === "StatefulSet");
   if (!owner) return undefined;
   const kubectl = `${kubectlCommand(clusterRef)} --namespace ${namespace}`;
-  const setEnv = `${kubectl} set env statefulset ${owner.name}`;
+  const setEnv = `${kubectl} set env statefulset ${nameOr(owner.name, "NAME")}`;
   const names = pods.map(({ pod }) => nameOf(pod)).join(" ");
   // With the long wait, no member votes before it has heard of the best log. A rollout would wait for unready pods.
   return {

@@ -6,10 +6,12 @@ import { syncPath } from "@coracle/base/files";
 import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { refOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, contextFlag, coracleCommand, quoted, targetFlags } from "../hints.ts";
+import { type ClusterRef, contextFlag, coracleCommand, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
+import { writeErr } from "@coracle/base/terminal";
+import { quoted } from "@coracle/base/quote";
 
 export interface Kept {
   readonly kind: "data" | "keys" | "volumes" | "cluster";
@@ -62,7 +64,7 @@ export async function keepCopies(
     const problem = `The present data of ${name} could not be backed up: ${(cause as Error).message}`;
     if (requiresBackup || (stopsAtLocalFailure && isLocalFailure(cause)))
       throw new CliError(`${problem}\nNothing was changed. To go on without a copy, add --no-backup`, { cause });
-    process.stderr.write(`${problem}\n`);
+    writeErr(`${problem}\n`);
   }
   return kept;
 }
@@ -89,7 +91,7 @@ async function keepKeys(
     return { kind: "keys", folder, text: text.includes(folder) ? text : `The keys are saved in ${folder}\n${text}` };
   } catch (error) {
     // Only an empty folder goes. Some of the keys are better than none.
-    await rmdir(folder).catch(() => process.stderr.write(`The keys that could be read are in ${folder}\n`));
+    await rmdir(folder).catch(() => writeErr(`The keys that could be read are in ${folder}\n`));
     throw error;
   }
 }

@@ -5,10 +5,12 @@ import { type KubeClient, nameOf } from "@coracle/kube";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import type { DeployedObject } from "../deployment.ts";
 import { CliError } from "../errors.ts";
-import { type ClusterRef, kubectlCommand, quoted } from "../hints.ts";
+import { type ClusterRef, kubectlCommand } from "../hints.ts";
 import { ignoring, persistentVolumes } from "../objects.ts";
 import type { Kept } from "./keep.ts";
 import { createKeptFolder } from "./kept-folder.ts";
+import { writeErr } from "@coracle/base/terminal";
+import { quoted } from "@coracle/base/quote";
 
 /** A released volume binds again once it has forgotten the identity of its former PVC. */
 const UNBIND = { spec: { claimRef: { uid: null, resourceVersion: null } } };
@@ -39,7 +41,7 @@ export async function retainVolumes(
       throw new CliError(
         `${problem}\nIt may have the last copy, so nothing was deleted. To go on without a copy, add --no-backup`,
       );
-    process.stderr.write(`${problem}\n`);
+    writeErr(`${problem}\n`);
   }
   if (!retained[0]) return [];
   const folder = await createKeptFolder(clusterRef.home, `volumes-${retained[0].namespace}`);

@@ -11,13 +11,14 @@ import { runningDaemon } from "../daemon-record.ts";
 import { planDeployment, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
 import { installationsIn, openInstallation } from "../find-deployment.ts";
-import { coracleCommand, quoted } from "../hints.ts";
+import { coracleCommand } from "../hints.ts";
 import type { Home } from "../home.ts";
 import { titleOf } from "../installations/labels.ts";
 import { findLosses } from "../losses/find.ts";
 import { type KeepOptions, type Kept, keepCopies } from "../losses/keep.ts";
 import { createKeptFolder } from "../losses/kept-folder.ts";
 import { findSystem, systemNames } from "../systems.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** The user's settings stay. Resolves with the copies that were kept. */
 export async function deleteCluster(home: Home, { skipsBackup, deletesKeys }: KeepOptions = {}): Promise<Kept[]> {

@@ -6,14 +6,15 @@ import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
 import { runStandIn } from "./run.ts";
 import { standIns } from "./stand-ins.ts";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const [program = "", ...args] = process.argv.slice(2);
-const note = (text: string): void => void process.stderr.write(`${program}: ${text}\n`);
+const note = (text: string): void => writeErr(`${program}: ${text}\n`);
 try {
   const standIn = standIns[program];
   if (standIn === undefined) throw new CliError("there is no such stand-in");
   const text = await runStandIn(program, standIn, args, coracleHome(), note);
-  if (text !== undefined) process.stdout.write(`${text}\n`);
+  if (text !== undefined) writeOut(`${text}\n`);
 } catch (error) {
   const isExpected = error instanceof CliError;
   note(isExpected ? error.message : String((error as Error).stack));

@@ -5,7 +5,6 @@ import { connectEmbedded } from "../connect.ts";
 import { stopDaemon } from "../daemon-control.ts";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
-import { quoted } from "../hints.ts";
 import { disableAddon, enableAddon, listAddons } from "./addons.ts";
 import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";
 import { addContextName } from "./context.ts";
@@ -13,6 +12,7 @@ import { standInFolder } from "./folders.ts";
 import { describeImages } from "./images.ts";
 import { nodeAddress, urlsOf } from "./services.ts";
 import type { Invocation, StandIn } from "./types.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** The exit codes of `minikube status`: if the cluster is stopped, and if there is none. */
 const STOPPED = 7;

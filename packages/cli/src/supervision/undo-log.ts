@@ -8,6 +8,7 @@ import { identityOf, isAlive } from "@coracle/cluster/identity";
 import type { UndoStep } from "@coracle/drill";
 import { CliError, NO_VERDICT } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 interface Entry {
   readonly drill: ReturnType<typeof identityOf>;
@@ -42,7 +43,7 @@ function recordUndo(clusterRef: ClusterRef, server: string | undefined, step: Un
     replaceFileSync(file, [Buffer.from(JSON.stringify(entry))], { durable: false });
     return () => rmSync(file, { force: true });
   } catch (error) {
-    process.stderr.write(`If this drill dies, ${titleOf(step)} stays in force: ${(error as Error).message}\n`);
+    writeErr(`If this drill dies, ${titleOf(step)} stays in force: ${(error as Error).message}\n`);
     return () => {};
   }
 }
@@ -61,14 +62,14 @@ export async function undoAbandoned(clusterRef: ClusterRef): Promise<void> {
     if (!entry?.drill || entry.context !== clusterRef.context || isAlive(entry.drill)) continue;
     try {
       if (entry.server !== (await serverOf(clusterRef))) {
-        process.stderr.write(
+        writeErr(
           `On another cluster, ${entry.server}, ${titleOf(entry.step)} may still be in force: ${file}\n`,
         );
         continue;
       }
       await undo(clusterRef, entry.step);
       await rm(file, { force: true });
-      process.stderr.write(`Cleaned up after ${titleOf(entry.step)}.\n`);
+      writeErr(`Cleaned up after ${titleOf(entry.step)}.\n`);
     } catch (error) {
       problems.push(`Could not undo ${titleOf(entry.step)}: ${(error as Error).message}`);
       problems.push(`It may still be in force. The next drill tries again, unless you delete ${file}`);

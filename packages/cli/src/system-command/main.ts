@@ -16,6 +16,7 @@ import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shel
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
 import { fillAddresses, variablesOf } from "./variables.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;
@@ -27,7 +28,7 @@ try {
   else await runClientAgainstCluster(system, system.shell);
 } catch (error) {
   const { message, stack } = error as Error;
-  process.stderr.write(`${name}: ${error instanceof CliError ? message : stack}\n`);
+  writeErr(`${name}: ${error instanceof CliError ? message : stack}\n`);
   process.exitCode = NO_SERVER;
 }
 
@@ -42,7 +43,7 @@ async function runClientAgainstCluster(system: System, rule: ShellRule): Promise
   if (problem === "done") return;
   await runClient(system);
   // Some commands don't need a server. So a missing one is only reported if the command failed because of it.
-  if (problem !== undefined && process.exitCode === NO_SERVER) process.stderr.write(`${problem}\n`);
+  if (problem !== undefined && process.exitCode === NO_SERVER) writeErr(`${problem}\n`);
 }
 
 /**

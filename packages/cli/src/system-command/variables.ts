@@ -5,6 +5,7 @@ import { type KubeClient, resources } from "@coracle/kube";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { secretReader } from "../installations/secrets.ts";
 import type { ByAddress } from "../shell-rule.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 interface Address {
   readonly host: string;
@@ -44,7 +45,7 @@ async function serviceAddress(
   const { spec } = await kube.get(resources.services, name, { namespace });
   const [host = "None", port = pod.port] = [spec?.clusterIP, spec?.ports?.[0]?.port];
   if (host !== "None" && (port === pod.port || (await canListen({ host: pod.host, port })))) return { host, port };
-  process.stderr.write(`The Service ${name} can't be used on port ${port}. Restart this command after a failover.\n`);
+  writeErr(`The Service ${name} can't be used on port ${port}. Restart this command after a failover.\n`);
   return undefined;
 }
 

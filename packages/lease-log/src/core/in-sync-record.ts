@@ -1,6 +1,7 @@
 /** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
 import type { LeaseRef, ObservedLease, Position, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
+import { oneLine, quoted } from "@coracle/base/quote";
 
 /** What the record says about commits, in `sync` mode, so that a loss of entries shows. Earlier versions drop it. */
 export interface CommitProof {
@@ -47,7 +48,7 @@ export function firstBootWait(silent: readonly string[], annotation?: string): s
 
 export function annotateCommand(lease: LeaseRef | undefined, key: string, value: string): string {
   const namespace = lease?.namespace ? ` -n ${lease.namespace}` : "";
-  return `kubectl annotate --overwrite${namespace} lease ${lease?.name ?? "NAME"} ${key}=${value}`;
+  return `kubectl annotate --overwrite${namespace} lease ${lease?.name ?? "NAME"} ${quoted(oneLine(`${key}=${value}`))}`;
 }
 
 /** Caches the last parsed record: it is read many times a second, and hardly ever changes. */

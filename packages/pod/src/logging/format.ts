@@ -1,6 +1,7 @@
 /** Formats log lines as JSON, or as text for a terminal. */
 import { loggable } from "./redact.ts";
 import type { LogFields, LogLevel } from "./types.ts";
+import { escapeControls } from "@coracle/base/quote";
 
 export interface LogLine {
   readonly time: Date;
@@ -22,9 +23,9 @@ export function prettyLine({ time, level, message, fields }: LogLine): string {
   const clock = time.toISOString().slice(11, 23);
   const levelLabel = `\u001b[${colours[level]}m${level.toUpperCase().padEnd(5)}\u001b[39m`;
   const pairs = Object.entries(loggable(fields) as object).map(
-    ([key, value]) => ` \u001b[2m${key}=\u001b[22m${prettyValue(value)}`,
+    ([key, value]) => ` \u001b[2m${escapeControls(key)}=\u001b[22m${escapeControls(prettyValue(value))}`,
   );
-  return `${clock} ${levelLabel} ${message}${pairs.join("")}${stacks(fields)}\n`;
+  return `${clock} ${levelLabel} ${escapeControls(message)}${pairs.join("")}${escapeControls(stacks(fields))}\n`;
 }
 
 function prettyValue(value: unknown): string {

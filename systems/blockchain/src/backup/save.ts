@@ -29,6 +29,7 @@ import {
 } from "./members.ts";
 import { readPassphrases } from "./passphrases.ts";
 import { ANSWERS, hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
+import { quoted } from "@coracle/base/quote";
 
 export const COPY_COMMAND = ["blockchain", "backup"];
 
@@ -125,7 +126,7 @@ export async function saveKeys(
   if (!(await readdir(folder)).some((name) => /-\d+\.wallets\.dat$/.test(name)))
     return { text: `No node has a wallet. Any other files of their wallet volumes are in ${folder}.` };
   const wallets = walletsText(await readBackup(folder));
-  const command = `coracle restore ${targetOf(context)} --from ${folder}${contextFlag} --namespace ${context.namespace}`;
+  const command = `coracle restore ${targetOf(context)} --from ${quoted(folder)}${contextFlag} --namespace ${context.namespace}`;
   return { text: `${folder} has ${wallets}. To import: ${command}` };
 }
 

@@ -7,8 +7,9 @@ import { type Command, Option } from "commander";
 import type { NodeClient } from "../copies/chain-stream.ts";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError } from "../errors.ts";
+import { writeOut } from "@coracle/base/terminal";
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => writeOut(`${line}\n`);
 
 export function addBackupCommands(program: Command, node: NodeClient): void {
   program

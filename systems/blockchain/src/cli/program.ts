@@ -12,6 +12,7 @@ import { callRpc, type RpcTarget, readCookie, tryBatch } from "./rpc-client.ts";
 import { parametersOf, type Sources } from "./secret-parameters.ts";
 import { type StandardInput, standardInput } from "./standard-input.ts";
 import { nodeStatus, statusText } from "./status.ts";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 
 const USAGE_ERROR = 2;
 const EXAMPLES = `
@@ -159,8 +160,8 @@ async function targetOf(
 
 const resultText = (result: unknown): string => (typeof result === "string" ? result : jsonText(result ?? null, 2));
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const warn = (line: string): void => void process.stderr.write(`blockchain: ${line}\n`);
+const print = (line: string): void => writeValue(`${line}\n`);
+const warn = (line: string): void => writeErr(`blockchain: ${line}\n`);
 
 function parseInteger(text: string, min: number, max: number): number {
   const value = Number(text);

@@ -9,6 +9,7 @@ import { type Batch, buildCommand } from "./content.ts";
 import type { OwnsKey } from "./restore-shards.ts";
 import { systemRows } from "./shards/merge.ts";
 import { keysIn } from "./snapshot-keys.ts";
+import { quoted } from "@coracle/base/quote";
 
 export interface SourceFacts {
   readonly file: string;
@@ -52,7 +53,7 @@ export async function backupSource(backup: CheckedBackup, timeMs: number): Promi
 
 async function emptinessNote(dir: string): Promise<string> {
   const other = await newestWithKeys(dir).catch(() => undefined);
-  return `This backup is empty.${other ? ` The newest one with keys: --from ${other}` : ""}`;
+  return `This backup is empty.${other ? ` The newest one with keys: --from ${quoted(other)}` : ""}`;
 }
 
 /** Commands that do nothing, and are refused while a member would misread the rows. */

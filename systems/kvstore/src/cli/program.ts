@@ -11,6 +11,7 @@ import { VERSION } from "../server/version.ts";
 import { parsePositive, parseWhole } from "./arguments.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { addMigrate } from "./migrate/commands.ts";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 
 interface GlobalOptions extends TlsFlags {
   readonly host: string;
@@ -140,7 +141,7 @@ function addBackup(command: Command): void {
     .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
       const { backup, describeBackup } = await import("../backup/backup.ts");
       const result = await backup({ target: targetOf(command), dir, ...options });
-      for (const failure of result.failures ?? []) process.stderr.write(`${failure}\n`);
+      for (const failure of result.failures ?? []) writeErr(`${failure}\n`);
       print(describeBackup(result));
     });
 }
@@ -209,7 +210,7 @@ function addRestore(command: Command): void {
       const isForCoracle = wantsJsonLines(process.env);
       const result = await withProgress(
         // An earlier `coracle` knows progress by its prefix.
-        (step) => void process.stderr.write(`${isForCoracle ? progressLine(step) : `progress: ${step}`}\n`),
+        (step) => writeErr(`${isForCoracle ? progressLine(step) : `progress: ${step}`}\n`),
         async (progress) =>
           dataDir === undefined
             ? (await import("../backup/restore.ts")).restore({
@@ -273,4 +274,4 @@ function passwordFor(host: string): string | undefined {
   return (prefersFile ? passwordsFrom(file, given)() : given)[0];
 }
 
-const print = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => writeValue(`${text}\n`);

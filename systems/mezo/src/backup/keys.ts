@@ -9,6 +9,7 @@ import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
 import { manifestNameOf, ownName, type Scope } from "../names.ts";
 import { FAUCET_SECRET, SIDECAR_SECRET, validatorSets } from "./context.ts";
+import { quoted } from "@coracle/base/quote";
 
 /** A numbered series of Secrets has ended after this many absent names. */
 const GAP_LIMIT = 10;
@@ -106,7 +107,7 @@ export async function saveKeys(
   const items = await readKeySecrets(context);
   const file = join(folder, "secrets.json");
   await replaceFile(file, jsonText({ apiVersion: "v1", kind: "List", items }));
-  const command = `kubectl${contextFlag} create -n ${context.namespace} -f ${file}`;
+  const command = `kubectl${contextFlag} create -n ${context.namespace} -f ${quoted(file)}`;
   const copies = items.map(nameOf).filter(isCopy);
   const lines = [`${file} has ${items.length} Secrets with keys. To import: ${command}`];
   if (copies.length > 0)

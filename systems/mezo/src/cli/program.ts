@@ -5,6 +5,7 @@ import { defaultHome, homeAt } from "../home.ts";
 import { versionOf } from "../version.ts";
 import { withPrompter } from "./prompt.ts";
 import type { CommandContext, Terminal } from "./shared.ts";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const USAGE_ERROR = 2;
 const EXAMPLES = `
@@ -50,8 +51,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<AddCommands>>> = {
 };
 
 const ownTerminal: Terminal = {
-  print: (line) => void process.stdout.write(`${line}\n`),
-  note: (line) => void process.stderr.write(`${line}\n`),
+  print: (line) => writeOut(`${line}\n`),
+  note: (line) => writeErr(`${line}\n`),
   withPrompter,
 };
 

@@ -5,6 +5,7 @@ import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { MezoError } from "../errors.ts";
 import type { Prompter } from "./shared.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const nullOutput = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 
@@ -18,9 +19,9 @@ export async function withPrompter<T>(work: (prompter: Prompter) => Promise<T>):
   const lines = reader[Symbol.asyncIterator]();
   reader.on("SIGINT", () => process.exit(130));
   const prompt = async (question: string): Promise<string> => {
-    if (terminal) process.stderr.write(`${question}: `);
+    if (terminal) writeErr(`${question}: `);
     const { value, done } = await lines.next();
-    if (terminal) process.stderr.write("\n");
+    if (terminal) writeErr("\n");
     if (done) throw new MezoError("usage", `${question}: stdin ended before an answer came`);
     return value;
   };

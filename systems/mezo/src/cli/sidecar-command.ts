@@ -6,6 +6,7 @@ import { MezoError } from "../errors.ts";
 import { readText } from "../files.ts";
 import { type Account, accountFromMnemonic, isMnemonic } from "../keys/account.ts";
 import { versionOf } from "../version.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const PREFIX = "ethereum-sidecar.server.";
 /** It has no flag, because others can see command lines. */
@@ -83,7 +84,7 @@ export function addSidecarCommand(program: Command): void {
 async function feeAccountOf(mnemonic: string): Promise<Account> {
   const account = await accountFromMnemonic(mnemonic);
   if (!isMnemonic(mnemonic))
-    process.stderr.write(
+    writeErr(
       "Warning: the fee account's recovery phrase is not valid BIP-39: look for capitals, or a misspelt or swapped word. It is used as written. A corrected phrase gives another account, so move any funds first.\n",
     );
   return account;

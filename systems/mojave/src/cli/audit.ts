@@ -7,6 +7,7 @@ import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
 bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin can't be read. The sequencer goes on meanwhile.`;
@@ -25,14 +26,14 @@ export function addAuditCommand(root: Command): void {
     }).option("--json", "prints JSON");
   command("audit", "compares the bridge's transfers on both chains", ABOUT).action(async (settings: Settings) => {
     const report = await runAudit(settings);
-    process.stdout.write(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
+    writeOut(`${settings.json ? JSON.stringify(report) : auditText(report)}\n`);
     if (!report.isClean) process.exitCode = 1;
   });
   command("cover", "prints the payment that covers a shortfall", ABOUT_COVER)
     .option("--force", "also for a loss that looks like theft")
     .action(async (settings: Settings) => {
       const report = await runAudit(settings);
-      process.stdout.write(`${settings.json ? JSON.stringify(report) : coverText(report, settings.force === true)}\n`);
+      writeOut(`${settings.json ? JSON.stringify(report) : coverText(report, settings.force === true)}\n`);
       if (!report.isClean || report.cover) process.exitCode = 1;
     });
 }

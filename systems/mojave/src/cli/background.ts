@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { podIdentity, privateFolder } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 export interface BackgroundProcess {
   /** The name of the program's files: `node` for `mojave-node`. */
@@ -61,7 +62,7 @@ export async function startServer(
 ): Promise<void> {
   if (!daemon || podIdentity().inKubernetes) return run().then(notifyStarted);
   const { pid, log } = await startInBackground({ component, dir }, argv);
-  process.stdout.write(`mojave-${component} runs as process ${pid}; its log is ${log}\n`);
+  writeOut(`mojave-${component} runs as process ${pid}; its log is ${log}\n`);
 }
 
 function untilStarted(child: ChildProcess, log: string, logOffset: number): Promise<void> {

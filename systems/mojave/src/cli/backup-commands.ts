@@ -9,6 +9,7 @@ import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
 import { RESTORE_OPTIONS } from "./restore-options.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while blocks go on. The sequencers' private key is in it: keep it secret.
 
@@ -56,7 +57,7 @@ function addExportKeys(root: Command): void {
         "The keys are secret: send them to a file, with mojave-sequencer export-keys > FILE",
       );
     const { storedKeys } = await import("../backup/stored-keys.ts");
-    for (const key of await storedKeys(command.opts<SequencerSettings>().datadir)) process.stdout.write(`${key}\n`);
+    for (const key of await storedKeys(command.opts<SequencerSettings>().datadir)) writeOut(`${key}\n`);
   });
 }
 

@@ -2,6 +2,7 @@
 import { packageVersion, withCommonSpellings } from "@coracle/base/cli";
 import { type Command, CommanderError } from "commander";
 import { startServer, stopDaemon } from "./background.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 /** Resolves with the exit code. Rejects with the error of the command. */
 export async function runCommandLine(program: Command, argv: readonly string[]): Promise<number> {
@@ -29,5 +30,5 @@ export function addServerCommands(
   root
     .command("stop")
     .description(`stops the ${component} that runs in the background, in the folder of --datadir`)
-    .action(async () => void process.stdout.write(`${await stopDaemon({ component, dir: root.opts().datadir })}\n`));
+    .action(async () => writeOut(`${await stopDaemon({ component, dir: root.opts().datadir })}\n`));
 }

@@ -6,6 +6,7 @@ import { callOperator } from "../operator/client.ts";
 import { SIGNER_URLS } from "../options/custody.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT = `Asks every signer how it is, and shows who holds the deposits. Exits with 1 if too few signers can sign a payout.`;
 
@@ -33,7 +34,7 @@ export function addCustodyCommands(root: Command): void {
   addOptions(custody, OPTIONS).action(async () => {
     const { overviewOf, overviewText, records, signers } = await gather();
     const overview = overviewOf(records, signers);
-    process.stdout.write(`${custody.opts<Settings>().json ? JSON.stringify(overview) : overviewText(overview)}\n`);
+    writeOut(`${custody.opts<Settings>().json ? JSON.stringify(overview) : overviewText(overview)}\n`);
     if (overview.problem !== undefined) process.exitCode = 1;
   });
   const plan = custody.command("plan").summary("prints the setting that moves the deposits to other signers");
@@ -49,6 +50,6 @@ export function addCustodyCommands(root: Command): void {
     .argument("[keys...]", "the public keys of the new vault (default: those of all signers)")
     .action(async (keys: readonly string[], { threshold }: { readonly threshold: number }) => {
       const { planCustody, records, signers } = await gather();
-      process.stdout.write(`${planCustody(records, signers, { threshold, keys })}\n`);
+      writeOut(`${planCustody(records, signers, { threshold, keys })}\n`);
     });
 }

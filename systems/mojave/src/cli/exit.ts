@@ -6,6 +6,7 @@ import { MojaveError } from "../errors.ts";
 import { SIGNER_URLS } from "../options/custody.ts";
 import { addOptions } from "../options/table.ts";
 import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   "signer.urls": {
@@ -52,7 +53,7 @@ async function runClaim(settings: Settings): Promise<void> {
   const { bitcoin, signers } = await connect(settings);
   const { claim } = await import("../exit/claim.ts");
   const { kind, numbers, feeRate, txid } = await claim(bitcoin, signers);
-  process.stdout.write(
+  writeOut(
     `${kind === "merge" ? "merges coins for" : "pays"} withdrawal ${numbers.join(", ")}\n` +
       `sent to Bitcoin as ${txid}, at ${feeRate} sat/vB\n` +
       "Run this again if it misses a block, or once it is confirmed if yours is not paid yet.\n",
@@ -70,7 +71,7 @@ async function runTakeover(settings: Settings): Promise<void> {
   const { terms, committer, scriptFor } = await requestTakeover(bitcoin, signers, key);
   const options = { bitcoin, call: rpcOf(address), ...feesOf(settings) };
   const { reveal, fee } = await sendEnvelope(options, scriptFor, { script: terms.wallet, value: COMMITTER_SATOSHIS });
-  process.stdout.write(
+  writeOut(
     `takeover ${terms.number} names the sequencers ${toChecksumAddress(terms.account)}\n` +
       `sent to Bitcoin as ${reveal}, for ${fee} satoshis; it counts if it is mined by block ${terms.expiry}\n` +
       `Once it is confirmed, run mojave-sequencer rebuild with this key, and fund the committer at ${committer}.\n`,

@@ -1,6 +1,7 @@
 /** The fee options of the commands that write to Bitcoin with the user's wallet. */
 import { type ConfigOf, setting } from "@coracle/pod";
 import type { SendOptions } from "../forced/send.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 export const FEE_OPTIONS = {
   feeRate: setting.integer({
@@ -21,6 +22,6 @@ export function feesOf({
   feeRate,
   maxFeeRate,
 }: ConfigOf<typeof FEE_OPTIONS>): Pick<SendOptions, "feeRate" | "bumping"> {
-  const log = (line: string) => process.stderr.write(`${line}\n`);
+  const log = (line: string) => writeErr(`${line}\n`);
   return { feeRate, bumping: maxFeeRate === undefined ? undefined : { maxFeeRate, log } };
 }

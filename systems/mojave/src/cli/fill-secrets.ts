@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { connectKube } from "@coracle/kube";
 import { ensureSecret } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 export async function fillSecrets(keys: readonly string[]): Promise<void> {
   const kube = await connectKube();
@@ -11,7 +12,7 @@ export async function fillSecrets(keys: readonly string[]): Promise<void> {
       const [name, key] = text.split("/");
       if (!name || !key) throw new MojaveError("usage", `${text} is not SECRET/KEY.`);
       await ensureSecret({ kube, name, make: { [key]: () => randomBytes(32).toString("hex") } });
-      process.stdout.write(`The Secret ${name} has a ${key}.\n`);
+      writeOut(`The Secret ${name} has a ${key}.\n`);
     }
   } finally {
     kube.close();

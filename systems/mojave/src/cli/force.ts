@@ -12,6 +12,7 @@ import { sendForced } from "../forced/send.ts";
 import { readNetwork } from "../network/network.ts";
 import { addOptions } from "../options/table.ts";
 import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   network: setting.string({
@@ -38,7 +39,7 @@ async function force(text: string, settings: Settings): Promise<void> {
   const { raw, sender, hash } = parseTransaction(text, (await readNetwork(settings.network)).chainId);
   const options = { bitcoin: connectBitcoin(address), call: rpcOf(address), ...feesOf(settings) };
   const { reveal, fee } = await sendForced(options, raw);
-  process.stdout.write(
+  writeOut(
     `transaction ${toHex(hash)} of ${toChecksumAddress(sender)}\n` +
       `sent to Bitcoin as ${reveal}, for ${fee} satoshis\n` +
       `If the rollup has its checks on, it must include it within ${DEADLINE_BLOCKS} blocks of Bitcoin after its confirmations.\n` +

@@ -10,6 +10,7 @@ import { parseAccount } from "../deposits/requests.ts";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({ placeholder: "<url>", help: "JSON-RPC of the node to ask", default: LOCAL_NODE }),
@@ -29,8 +30,8 @@ export const depositAddressCommand = (): Command =>
       const address = String(await callNode(node, "moj_getDepositAddress", [account]));
       if (custody) requireDerived(address, account, custody);
       else
-        process.stderr.write("This is the word of that node. To check it against the signers' keys, add --custody.\n");
-      process.stdout.write(`${address}\n`);
+        writeErr("This is the word of that node. To check it against the signers' keys, add --custody.\n");
+      writeOut(`${address}\n`);
     });
 
 /** Throws `invalid` unless this is the account's address at one of the vaults. */

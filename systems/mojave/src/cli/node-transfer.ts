@@ -5,6 +5,7 @@ import { Command } from "commander";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({ placeholder: "<url>", help: "JSON-RPC of the node to ask", default: LOCAL_NODE }),
@@ -22,5 +23,5 @@ export const transferCommand = (): Command =>
           "missing",
           `The node knows no transfer ${id}. It knows a deposit only by the confirmed transaction that pays the vault; sequencers know more.`,
         );
-      process.stdout.write(`${json ? JSON.stringify(found) : found.map(transferText).join("\n\n")}\n`);
+      writeOut(`${json ? JSON.stringify(found) : found.map(transferText).join("\n\n")}\n`);
     });

@@ -15,6 +15,7 @@ import type { SweepResult } from "../operator/sweep.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import type { SettlementStatus } from "../settlement/status.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 interface OperatorCommand {
   readonly name: string;
@@ -237,7 +238,7 @@ export function addOperatorCommands(root: Command): void {
       };
       const input = readsInput && !process.stdin.isTTY ? await textOf(process.stdin) : undefined;
       const answer = await callOperator<never>(datadir, call, { ...parameters, input });
-      process.stdout.write(`${json ? JSON.stringify(answer) : text(answer)}\n`);
+      writeOut(`${json ? JSON.stringify(answer) : text(answer)}\n`);
       if (exitCode) process.exitCode = exitCode(answer);
     });
   }

@@ -10,6 +10,7 @@ import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } fro
 import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.
@@ -58,7 +59,7 @@ async function run(settings: Settings): Promise<void> {
       lastCommitment: settings.lastCommitment,
       firstReveal: settings.firstReveal,
       backup: settings.backup === undefined ? undefined : read(settings.backup),
-      log: (text) => process.stderr.write(`${text}\n`),
+      log: (text) => writeErr(`${text}\n`),
     });
     await pipeline(chunks, process.stdout, { end: false });
   } finally {

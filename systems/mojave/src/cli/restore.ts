@@ -19,11 +19,12 @@ import { withProgress } from "../rebuild/progress.ts";
 import type { Records } from "../records/records.ts";
 import { hasReachedBitcoin } from "../records/stop.ts";
 import type { RestoreSettings } from "./restore-options.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 /** A node that has only just heard of a block has it after this time. */
 const BLOCK_FETCH_MS = 5000;
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => writeOut(`${line}\n`);
 
 function refuse(cause: unknown): never {
   const reason = messageOf(cause).replace(/\.?$/, ".");

@@ -9,6 +9,7 @@ import { runCommandLine } from "./command-line.ts";
 import { addCustodyCommands } from "./custody-commands.ts";
 import { addOperatorCommands } from "./operator-commands.ts";
 import { addRebuildCommand } from "./rebuild.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const KEY_WARNING =
   "--private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";
@@ -44,13 +45,13 @@ export async function runSequencerProgram(argv: readonly string[]): Promise<numb
     const { stopInBackground } = await import("./background.ts");
     const dir = stop.opts<SequencerSettings>().datadir;
     const isStopped = await stopInBackground({ component: "sequencer", dir });
-    process.stdout.write(isStopped ? "stopped\n" : `no sequencer runs in the background on ${dir}\n`);
+    writeOut(isStopped ? "stopped\n" : `no sequencer runs in the background on ${dir}\n`);
   });
   const key = addOptions(root.command("get-pub-key").description("prints the public key of node.key"), DATADIR);
   key.action(async () => {
     const { nodeKeyIn, publicKeyOf } = await import("../sequencer/node-files.ts");
     const dir = key.opts<SequencerSettings>().datadir;
-    process.stdout.write(`${publicKeyOf(await nodeKeyIn(dir))}\n`);
+    writeOut(`${publicKeyOf(await nodeKeyIn(dir))}\n`);
   });
   return runCommandLine(root, argv);
 }
@@ -79,5 +80,5 @@ const addRun = (command: Command, argv: readonly string[]): void =>
 async function startDaemon({ datadir: dir }: SequencerSettings, argv: readonly string[]): Promise<void> {
   const { startInBackground } = await import("./background.ts");
   const { pid, log } = await startInBackground({ component: "sequencer", dir }, argv);
-  process.stdout.write(`It runs as process ${pid}, with its log in ${log}. To end it: mojave-sequencer stop\n`);
+  writeOut(`It runs as process ${pid}, with its log in ${log}. To end it: mojave-sequencer stop\n`);
 }

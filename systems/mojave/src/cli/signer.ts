@@ -11,6 +11,7 @@ import { exportText, importKey, markExported, readKey, readOrCreateKey } from ".
 import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
 import { startServer, stopDaemon } from "./background.ts";
 import { runCommandLine } from "./command-line.ts";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const HELP = `
 In Kubernetes it listens on all addresses, where a NetworkPolicy keeps others out. Elsewhere it listens on 127.0.0.1 and runs in the background:
@@ -49,7 +50,7 @@ export function runSignerProgram(argv: readonly string[]): Promise<number> {
     root
       .command(name)
       .description(help)
-      .action(async () => void process.stdout.write(`${await run(root.opts<SignerSettings>())}\n`));
+      .action(async () => writeOut(`${await run(root.opts<SignerSettings>())}\n`));
   root
     .command("export-key")
     .description("writes the private key to standard output, for a copy that you keep apart")
@@ -67,11 +68,11 @@ function addRefundCommands(root: Command): void {
     .argument("<address>", "on Bitcoin; confirm it with the sender, not through the sequencers' operator")
     .action(async (id: string, address: string) => {
       await (await approvals()).approveRefund(root.opts<SignerSettings>().datadir, id, address);
-      process.stdout.write(`Approved: the refund of ${id} to ${address}.\n`);
+      writeOut(`Approved: the refund of ${id} to ${address}.\n`);
     });
   command("revoke-refund", "takes an approval back").action(async (id: string) => {
     await (await approvals()).revokeRefund(root.opts<SignerSettings>().datadir, id);
-    process.stdout.write("Revoked. What this signer has signed already stays valid.\n");
+    writeOut("Revoked. What this signer has signed already stays valid.\n");
   });
 }
 
@@ -82,8 +83,8 @@ async function exportKey({ keyFile, custody }: SignerSettings, withCustody: bool
   if (!key) throw new MojaveError("missing", `There is no key in ${keyFile}. Name its file with --key-file.`);
   await pipeline([exportText(key, withCustody ? custody : undefined)], process.stdout, { end: false });
   if (custody && !withCustody)
-    process.stderr.write("Spending needs CUSTODY too. --with-custody adds it to the copy.\n");
-  if (!custody && withCustody) process.stderr.write("CUSTODY is not set. Export the key again once it is.\n");
+    writeErr("Spending needs CUSTODY too. --with-custody adds it to the copy.\n");
+  if (!custody && withCustody) writeErr("CUSTODY is not set. Export the key again once it is.\n");
   await markExported(keyFile, key);
 }
 

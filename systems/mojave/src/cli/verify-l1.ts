@@ -9,6 +9,7 @@ import { addOptions } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
+import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({
@@ -56,7 +57,7 @@ export const verifyCommand = (): Command =>
         fromHeight: settings.fromHeight,
         firstReveal: settings.firstReveal,
       });
-      process.stdout.write(`${settings.json ? JSON.stringify(jsonOf(result)) : textOf(result)}\n`);
+      writeOut(`${settings.json ? JSON.stringify(jsonOf(result)) : textOf(result)}\n`);
       if (result.difference)
         throw new MojaveError("refused", "the node's blocks differ from those committed to Bitcoin");
       if (result.commitments.length === 0) throw new MojaveError("missing", "nothing could be verified");

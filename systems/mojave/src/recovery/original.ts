@@ -10,6 +10,7 @@ import type { SequencerStatus } from "../operator/status.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { locationOf } from "../settlement/authority.ts";
+import { isObjectName } from "@coracle/base/quote";
 
 const HEALTH_PORT = 9595;
 const TIMEOUT_MS = 10_000;
@@ -28,13 +29,15 @@ export async function refuseBesideOriginal(context: BackupContext, records: Reco
   if (leader?.accounts[0] !== toChecksumAddress(account)) return;
   throw new MojaveError(
     "refused",
-    `This rollup still runs in namespace ${namespace}, where ${leader.id} is at block ${leader.height}. A second copy on the same Bitcoin chain could stop it. Nothing was changed. To try the backup, use coracle backups mojave --verify. To move the rollup, first run: kubectl scale -n ${namespace} statefulset ${leader.id.replace(/-\d+$/, "")} --replicas 0`,
+    `This rollup still runs in namespace ${namespace}, where ${leader.id} is at block ${Number(leader.height)}. A second copy on the same Bitcoin chain could stop it. Nothing was changed. To try the backup, use coracle backups mojave --verify. To move the rollup, first run: kubectl scale -n ${namespace} statefulset ${leader.id.replace(/-\d+$/, "")} --replicas 0`,
   );
 }
 
+/** The names come from a backup and a Lease, and go into a URL and a command. */
 async function leaderAt({ kube }: BackupContext, namespace: string, lease: string) {
+  if (![namespace, lease].every(isObjectName)) return undefined;
   const pod = (await kube.get(resources.leases, lease, { namespace })).spec?.holderIdentity;
-  if (!pod) return undefined;
+  if (!isObjectName(pod)) return undefined;
   const path = `/api/v1/namespaces/${namespace}/pods/${pod}:${HEALTH_PORT}/proxy/status`;
-  return (await kube.raw({ method: "GET", path, timeoutMs: TIMEOUT_MS })) as SequencerStatus;
+  return { ...(await kube.raw<SequencerStatus>({ method: "GET", path, timeoutMs: TIMEOUT_MS })), id: pod };
 }

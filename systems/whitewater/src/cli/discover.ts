@@ -8,6 +8,7 @@ import { messageOf, WhitewaterError } from "../errors.ts";
 import { addressOf } from "../membership/pod-locations.ts";
 import { peerLines, startDiscovery } from "../node/peers.ts";
 import { print } from "./shared.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** Timers are limited to 31 bits of milliseconds. */
 const MAX_WAIT_SECONDS = 2_147_483;
@@ -45,7 +46,7 @@ export async function printPeers(options: DiscoverOptions, isJson: boolean): Pro
   const reason = failure === undefined ? "" : ` The last error from ${source}: ${messageOf(failure)}`;
   const message = `Discovery had no answer within ${options.wait} s.${reason}`;
   if (options.write === undefined) throw new WhitewaterError("not-found", message);
-  process.stderr.write(`${message}\n`);
+  writeErr(`${message}\n`);
 }
 
 function checkNumbers({ wait, port }: DiscoverOptions): void {

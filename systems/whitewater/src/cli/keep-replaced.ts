@@ -5,6 +5,7 @@ import { resolve } from "node:path";
 import { isatty } from "node:tty";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import type { Target } from "./client.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 export interface KeepOptions {
   readonly backup?: boolean;
@@ -39,7 +40,7 @@ export async function keepReplaced(target: Target, { backupDir }: KeepOptions): 
   } catch (cause) {
     if (systemCode(cause) === "unreachable") throw cause;
     if (backupDir === undefined && !isatty(0) && NEVER_POSSIBLE.has(systemCode(cause))) {
-      process.stderr.write(`Going on without a copy of the present keys: ${messageOf(cause)}\n`);
+      writeErr(`Going on without a copy of the present keys: ${messageOf(cause)}\n`);
       return undefined;
     }
     const advice = "Name another folder with --backup-dir, or do without a copy with --no-backup.";
@@ -47,7 +48,7 @@ export async function keepReplaced(target: Target, { backupDir }: KeepOptions): 
       cause,
     });
   }
-  process.stderr.write(`The present keys are saved. To undo: whitewater snapshot restore ${file} --replace\n`);
+  writeErr(`The present keys are saved. To undo: whitewater snapshot restore ${file} --replace\n`);
   return file;
 }
 

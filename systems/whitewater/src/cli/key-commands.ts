@@ -8,6 +8,7 @@ import { KEEP_OPTIONS, type KeepOptions, keepReplaced } from "./keep-replaced.ts
 import { type Arguments, type GlobalOptions, print } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
 import { type WatchLine, watchEvents } from "./watch.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 interface KeyOptions extends KeepOptions {
   readonly prefix?: boolean;
@@ -40,7 +41,7 @@ function printable(line: KeyLine, part: "key" | "value"): string {
   if (isUtf8(bytes)) return bytes.toString();
   const key = Buffer.from(line.key, "base64");
   const name = JSON.stringify(isUtf8(key) ? key.toString() : line.key);
-  process.stderr.write(`The ${part === "key" ? "key" : "value of"} ${name} is not UTF-8, and is shown in base64.\n`);
+  writeErr(`The ${part === "key" ? "key" : "value of"} ${name} is not UTF-8, and is shown in base64.\n`);
   return line[part];
 }
 
@@ -61,7 +62,7 @@ async function get(globals: GlobalOptions, [key = ""]: Arguments, options: KeyOp
   else if (answer.kvs) for (const each of answer.kvs) print(keys ? printable(each, "key") : keyAndValue(each));
   else print(printable(answer, keys ? "key" : "value"));
   if (answer.more && limit === undefined && !globals.json)
-    process.stderr.write(`Only ${answer.kvs?.length} of ${answer.count} keys are shown. For all of them: --limit 0\n`);
+    writeErr(`Only ${answer.kvs?.length} of ${answer.count} keys are shown. For all of them: --limit 0\n`);
   return 0;
 }
 

@@ -5,6 +5,7 @@ import { WhitewaterError } from "../errors.ts";
 import type { EtcdSource } from "./etcd-client.ts";
 import { changesAfter, presentRevision } from "./etcd-source.ts";
 import type { ChangeFollower } from "./restore.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 const QUIET_SECONDS = 10;
 
@@ -26,7 +27,7 @@ export function followUntilEnter(
   const askForLine = (): void => {
     if (input.readableEnded) endBy("end");
     else input.once("data", () => endBy("line")).once("end", () => endBy("end"));
-    process.stderr.write(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
+    writeErr(`All of ${source.url} is copied, and is followed. Stop its writers, then press Enter.\n`);
   };
   return async function* (file) {
     let revision = 0;
@@ -35,7 +36,7 @@ export function followUntilEnter(
       yield piece;
     }
     if (endedBy === "line") return;
-    process.stderr.write(`Standard input has ended. Checking that nobody writes to etcd for ${QUIET_SECONDS} s.\n`);
+    writeErr(`Standard input has ended. Checking that nobody writes to etcd for ${QUIET_SECONDS} s.\n`);
     await waitForWrites();
     if ((await presentRevision(source)) === revision) return;
     throw new WhitewaterError(
@@ -50,7 +51,7 @@ export function followUntilEnter(
 export async function warnOfLaterWrites(source: EtcdSource, copiedRevision: number): Promise<void> {
   const revision = await presentRevision(source).catch(() => 0);
   if (revision <= copiedRevision) return;
-  process.stderr.write(
+  writeErr(
     `${source.url} is at revision ${revision} by now, so the copy lacks writes. ` +
       "Before you move its clients, copy again with --follow --replace.\n",
   );

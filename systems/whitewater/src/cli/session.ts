@@ -5,6 +5,7 @@ import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { type HttpResponse, responseError } from "./http-response.ts";
+import { writeErr } from "@coracle/base/terminal";
 
 /** Sends `body` to `/v1/authenticate`. */
 export type Authenticate = (body: string) => Promise<HttpResponse>;
@@ -93,7 +94,7 @@ function readPassword(file: string): string {
 }
 
 async function prompt(question: string): Promise<string> {
-  process.stderr.write(question);
+  writeErr(question);
   // Discard the output, or the reader would show what is typed.
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
   const reader = createInterface({ input: process.stdin, output, terminal: true });
@@ -101,6 +102,6 @@ async function prompt(question: string): Promise<string> {
     return await reader.question("");
   } finally {
     reader.close();
-    process.stderr.write("\n");
+    writeErr("\n");
   }
 }

@@ -1,5 +1,6 @@
 /** Parts that all commands share. */
 import type { Target } from "./client.ts";
+import { writeValue } from "@coracle/base/terminal";
 
 export interface GlobalOptions {
   readonly target: Target;
@@ -9,4 +10,4 @@ export interface GlobalOptions {
 /** A command's arguments. */
 export type Arguments = readonly (string | undefined)[];
 
-export const print = (text: string): void => void process.stdout.write(`${text}\n`);
+export const print = (text: string): void => writeValue(`${text}\n`);

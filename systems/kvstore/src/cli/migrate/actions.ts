@@ -28,6 +28,7 @@ import {
   warningLine,
 } from "./reports.ts";
 import { findSource, requireSource, type SourceFlags } from "./source.ts";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 
 /** Each subcommand has only its own. */
 export interface MigrateFlags extends SourceFlags {
@@ -222,6 +223,6 @@ function stopSignal(): AbortSignal {
   return stopping.signal;
 }
 
-const note = (line: string): void => void process.stderr.write(`${line}\n`);
+const note = (line: string): void => writeErr(`${line}\n`);
 const print = ({ flags }: Invocation, { json, lines }: Output): void =>
-  void process.stdout.write(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);
+  writeOut(`${flags.json ? JSON.stringify(json) : lines.join("\n")}\n`);
