@@ -4,9 +4,9 @@ import { existsSync, realpathSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
+import { writeErr } from "@coracle/base/terminal";
 import { CliError } from "./errors.ts";
 import { installRoot, programsRoot, workspaceRoot } from "./home.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const running = new Map<string, Promise<void>>();
 

@@ -2,6 +2,7 @@
 
 import { rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
+import { writeErr } from "@coracle/base/terminal";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";
 import { identityOf } from "@coracle/cluster/identity";
 import { buildPackage } from "./build-on-demand.ts";
@@ -12,7 +13,6 @@ import { LazyListener } from "./dashboard/lazy-listener.ts";
 import { FOLDER_IN_USE } from "./errors.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
 import { watchSettings } from "./settings-watch.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 async function run(home: Home, options: StartOptions): Promise<void> {
   // Handle the signals from the beginning until the end. By default, a signal would end this process at once and leave

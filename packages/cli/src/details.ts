@@ -2,12 +2,12 @@
  * Details about each pod in the summary of a system. Either a command in the pod prints them as JSON, or they are among
  * the pod's metrics. Some of them are shown as columns.
  */
+import { oneLineEach } from "@coracle/base/quote";
 import { isKubeError, type KubeClient, mainContainerName, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { OfficialConfig } from "./connect.ts";
 import { type MetricsRule, metricsOf } from "./metrics.ts";
 import { execInPod } from "./pod-streams.ts";
-import { oneLineEach } from "@coracle/base/quote";
 
 export type DetailsRule = (CommandRule | MetricsRule) & {
   /** Maps the title of each column to a field or metric, in the order of the columns. */

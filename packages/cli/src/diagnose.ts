@@ -1,5 +1,6 @@
 /** Shows why a deployment does not start: the events and the last log lines of pods that are not ready. */
 
+import { oneLine } from "@coracle/base/quote";
 import { resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { podsOf, type SystemDeployment } from "./deployment.ts";
@@ -7,7 +8,6 @@ import { podsOfJobs } from "./jobs.ts";
 import { readLog } from "./objects.ts";
 import { podPending } from "./readiness.ts";
 import { ADDRESS_ADVICE } from "./shared-socket.ts";
-import { oneLine } from "@coracle/base/quote";
 
 const EVENTS_PER_POD = 5;
 const LOG_LINES = 8;
@@ -34,7 +34,9 @@ async function diagnosePod(deployment: SystemDeployment, pod: Pod): Promise<stri
 
 async function podEvents({ kube }: SystemDeployment, name: string, namespace: string): Promise<string[]> {
   const { items } = await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${name}` });
-  return items.slice(-EVENTS_PER_POD).map((event) => oneLine(`  event  ${event.type} ${event.reason}: ${event.message}`));
+  return items
+    .slice(-EVENTS_PER_POD)
+    .map((event) => oneLine(`  event  ${event.type} ${event.reason}: ${event.message}`));
 }
 
 interface Run {

@@ -1,5 +1,6 @@
 /** Gives a drill (a fault-injection run) access to a running system: the API, exec in pods, and their ports. */
 
+import { quoted } from "@coracle/base/quote";
 import { type DrillContext, findLeader, isScenarioPlugin } from "@coracle/drill";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { officialConfig } from "./connect.ts";
@@ -17,7 +18,6 @@ import { type ClusterRef, targetFlags } from "./hints.ts";
 import { ignoring, isPodOf, selectedLabels } from "./objects.ts";
 import { execInPod, forwardPorts } from "./pod-streams.ts";
 import type { Roles } from "./roles.ts";
-import { quoted } from "@coracle/base/quote";
 
 export interface OpenDrillContext extends DrillContext {
   /** Ends forwarded ports, and commands that still run. */

@@ -2,8 +2,8 @@
 import { realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { type Home, workspaceRoot } from "./home.ts";
 import { quoted } from "@coracle/base/quote";
+import { type Home, workspaceRoot } from "./home.ts";
 
 /** The cluster to which a command refers. */
 export interface ClusterRef {

@@ -1,11 +1,11 @@
 /** The entry point of the `coracle` command: runs the command line, and turns errors into messages and exit codes. */
 import { closeSync } from "node:fs";
 import { isatty } from "node:tty";
+import { writeErr } from "@coracle/base/terminal";
 import { INTERRUPTED } from "./errors.ts";
 import { createProgram } from "./program.ts";
 import { areInterruptsCaught } from "./supervision/interrupt.ts";
 import { endCommand, exitNow, isSupervised, mayLinger, moduleFailure } from "./supervision/supervised.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (areInterruptsCaught()) return;

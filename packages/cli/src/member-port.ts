@@ -2,12 +2,12 @@
 import { once } from "node:events";
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { oneLine, oneLineEach } from "@coracle/base/quote";
 import { nameOf, servesTls } from "@coracle/kube";
 import type { OfficialConfig } from "./connect.ts";
 import type { DataPod } from "./data-pods.ts";
 import { CliError } from "./errors.ts";
 import { forwardPorts } from "./pod-streams.ts";
-import { oneLine, oneLineEach } from "@coracle/base/quote";
 
 const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_LENGTH = 4 << 20;

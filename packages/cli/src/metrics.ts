@@ -1,8 +1,8 @@
 /** Reads metrics of pods through the API server, which can reach them on every cluster. */
 import { formatBytes } from "@coracle/backup";
+import { oneLineEach } from "@coracle/base/quote";
 import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { oneLineEach } from "@coracle/base/quote";
 
 export interface MetricsRule {
   /** The port on which the pods serve `/metrics`. */

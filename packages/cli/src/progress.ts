@@ -1,8 +1,9 @@
 /** Shows the progress of steps: as a live list on a terminal, otherwise as plain lines. */
+
+import { escapeControls } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
 import { Listr } from "listr2";
 import { INTERRUPTED } from "./errors.ts";
-import { writeErr } from "@coracle/base/terminal";
-import { escapeControls } from "@coracle/base/quote";
 
 export interface Step {
   readonly title: string;

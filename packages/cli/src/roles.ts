@@ -2,13 +2,13 @@
  * Determines the role of each pod, such as leader or replica: from a label, by a command in one of the pods, or from
  * the settings of a user's own service.
  */
+import { oneLineEach } from "@coracle/base/quote";
 import { isPodReady, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { officialConfig } from "./connect.ts";
 import type { SystemDeployment } from "./deployment.ts";
 import type { ClusterRef } from "./hints.ts";
 import { execInPod } from "./pod-streams.ts";
-import { oneLineEach } from "@coracle/base/quote";
 
 /** How the roles of a system's pods are determined. */
 export type RoleRule = {

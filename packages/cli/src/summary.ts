@@ -15,7 +15,7 @@ import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./deta
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
 import { titleOf } from "./installations/labels.ts";
-import { type DataStatus, dataAdvice, dataLines, dataReason, dataStatusOf } from "./integrity/status.ts";
+import { type DataStatus, dataAdvice, dataLines, dataReason, dataStatusOf, skipAdvice } from "./integrity/status.ts";
 import { staleLeaseWarnings, unusedClaimWarnings } from "./leftovers.ts";
 import { openAddress } from "./listeners.ts";
 import { metricWarningsOf } from "./metrics.ts";
@@ -89,7 +89,7 @@ export interface Summary {
   readonly shards?: ShardsReport;
   /** What the members' scrubbers have found. */
   readonly data?: readonly DataStatus[];
-  /** Lines that say what to do if too few members are intact to repair the others. */
+  /** Lines that say what to do if too few members are intact to repair the others, or an entry stops them. */
   readonly dataAdvice?: readonly string[];
   readonly dataLoss?: DataLoss;
   readonly backups?: BackupStatus;
@@ -113,14 +113,14 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     spreadWarningsOf(deployment, found, clusterRef),
     rule && "metricsPort" in rule ? metricWarningsOf(rule, found, deployment.kube) : [],
   ]);
-  const advice = dataAdvice(data, dataPods, clusterRef);
+  const commands = commandsFor(deployment, clusterRef, backups);
+  const advice = [...dataAdvice(data, dataPods, clusterRef), ...skipAdvice(data, commands.skipEntry)];
   const pods = found.map((pod) => ({
     ...summarizePod(roles, details, pod),
     reason: whyNotReady(pod, dataReason(data, pod) ?? witnessReason(witnesses, nameOf(pod))),
     ...(shards && { shard: shardOfPod(pod) }),
   }));
   const isDataServed = dataPods.some(({ pod }) => isPodReady(pod));
-  const commands = commandsFor(deployment, clusterRef, backups);
   const dataLoss = dataLossOf(witnesses, isDataServed, commands) ?? reportedLossOf(pods, commands);
   const isServing = pods.some(({ ready }) => ready);
   const addresses = await serviceAddresses(deployment, isServing && clusterRef.context === undefined);

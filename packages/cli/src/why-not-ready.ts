@@ -1,7 +1,8 @@
 /** Says why a pod is not ready, in a few words. Pure. */
+
+import { oneLineEach } from "@coracle/base/quote";
 import { isPodReady } from "@coracle/kube";
 import type { ContainerStatus, Pod } from "kubernetes-types/core/v1.js";
-import { oneLineEach } from "@coracle/base/quote";
 
 /** Every container waits for these at first. */
 const normalWaitingReasons = new Set(["ContainerCreating", "PodInitializing"]);

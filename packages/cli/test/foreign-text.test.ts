@@ -19,19 +19,29 @@ test.each(FOREIGN)("a pod's owner %j stays out of the command", (name) => {
 test.each(FOREIGN)("Helm's annotation %j stays out of the command", async (text) => {
   const annotations = { "meta.helm.sh/release-name": text, "meta.helm.sh/release-namespace": text };
   const object = { kind: "ConfigMap", metadata: { name: "witness", annotations } };
-  const deployment = { system: { name: "mezo", bin: "mezod" }, namespaces: ["prod"], items: [{ object }], kube: { get: async () => object } };
+  const deployment = {
+    system: { name: "mezo", bin: "mezod" },
+    namespaces: ["prod"],
+    items: [{ object }],
+    kube: { get: async () => object },
+  };
   const { message } = await refuseOverwrite(deployment, false).catch((error) => error);
   expect(message).toContain("helm upgrade RELEASE CHART --namespace NAMESPACE ");
   expect(message).not.toContain("foreign");
 });
 
 test("the members that a Lease names are one word of the command in the log", () => {
-  expect(annotateCommand({ name: "l" }, "key", "a'; b\nc")).toBe("kubectl annotate --overwrite lease l 'key=a'\\''; b c'");
+  expect(annotateCommand({ name: "l" }, "key", "a'; b\nc")).toBe(
+    "kubectl annotate --overwrite lease l 'key=a'\\''; b c'",
+  );
 });
 
 test("only a payment is offered to cover a shortfall", () => {
   const { cover } = coverOf({ shortfall: "5", differences: [] }, { chainId: 1, bridge: "0xAb", token: "0xcd" }, 5n);
-  for (const command of [cover.payments[0].command, `bitcoin-cli -named send outputs='[{"bcrt1q": 0.5}, {"data": "ab"}]'`]) {
+  for (const command of [
+    cover.payments[0].command,
+    `bitcoin-cli -named send outputs='[{"bcrt1q": 0.5}, {"data": "ab"}]'`,
+  ]) {
     expect(isPayment(command)).toBe(true);
     expect(FOREIGN.flatMap((text) => [`${command} ${text}`, `${text} ${command}`]).filter(isPayment)).toEqual([]);
   }
@@ -39,7 +49,9 @@ test("only a payment is offered to cover a shortfall", () => {
 
 test("a member's report and an archive's event begin no line", async () => {
   const text = "a\nTry next";
-  const members = await dataStatusOf({ raw: async () => ({ warnings: [text] }) }, [{ pod: { metadata: { name: "w-0" } } }]);
+  const members = await dataStatusOf({ raw: async () => ({ warnings: [text] }) }, [
+    { pod: { metadata: { name: "w-0" } } },
+  ]);
   expect(dataLines(members).at(-1)).toBe("  w-0: a Try next");
   const record = encodeRecord("key", { shard: 0, timeline: "t", events: [{ index: 1, timeMs: 1, text }] });
   expect(decodeEvents("key", record).events[0].text).toBe("a Try next");

@@ -2,10 +2,11 @@
  * Draws throughput over time as inline SVG: writes and reads stacked, failures and lost writes as ticks below, and each
  * fault as a band from its injection to the first write after it.
  */
+
+import { escapeMarkup } from "./markup.ts";
 import type { TimeSlice } from "./recorder.ts";
 import { SLICE_MS } from "./recorder.ts";
 import type { DrillReport } from "./report.ts";
-import { escapeMarkup } from "./markup.ts";
 
 const SIZE = { width: 1000, height: 320, left: 52, right: 24, top: 26, bottom: 44 } as const;
 const MAX_POINTS = 600;

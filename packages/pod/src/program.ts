@@ -2,10 +2,11 @@
  * The entry point wrapper of a command-line program: file permissions, exit codes, and what it prints when it fails.
  * Loads little, because pods start often and people wait for every command.
  */
+
+import { writeErr } from "@coracle/base/terminal";
 import { endWithReader, outliveReader } from "./output.ts";
 import { setPrivateUmask } from "./private-files.ts";
 import { codeOf, reasonOf } from "./reason.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 export interface Program {
   readonly name: string;

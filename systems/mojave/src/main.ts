@@ -1,9 +1,10 @@
 /** The commands `mojave-sequencer`, `mojave-node`, `mojave-prover` and `mojave-signer`. */
+
+import { writeErr } from "@coracle/base/terminal";
 import { endWithReader, outliveReader } from "@coracle/pod/output";
 import { setPrivateUmask } from "@coracle/pod/private-files";
 import { reasonOf } from "@coracle/pod/reason";
 import { codeOf } from "./errors.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** Load only the program that is needed: loading another one's modules takes longer than most commands take to run. */
 const PROGRAMS = {

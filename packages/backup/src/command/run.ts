@@ -1,4 +1,5 @@
 import { codeOf, messageOf } from "@coracle/base";
+import { escapeControls } from "@coracle/base/quote";
 import { Command, CommanderError } from "commander";
 import { createStopper } from "../agent/steps.ts";
 import { storeOf } from "../destination/locate.ts";
@@ -11,7 +12,6 @@ import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, parseShard, readIdentities } from "./inputs.ts";
 import { serveAgent } from "./serve.ts";
 import { type Flags, type Subcommand, subcommands } from "./subcommands.ts";
-import { escapeControls } from "@coracle/base/quote";
 
 const stopSignals = ["SIGINT", "SIGTERM"] as const;
 

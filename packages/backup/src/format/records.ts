@@ -1,10 +1,11 @@
 /** The archive's JSON objects. They are never encrypted: the agent, which has no private key, reads them. */
+
+import { oneLine, oneLineEach } from "@coracle/base/quote";
 import type { Location } from "../location.ts";
 import type { BaseFacts, LogEvent } from "../source.ts";
 import { RANGE_NAME } from "./block-range.ts";
 import { FILE_NAME } from "./names.ts";
 import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
-import { oneLine, oneLineEach } from "@coracle/base/quote";
 
 /** A manifest of this size names 4 TiB of blocks. */
 export const MAX_RECORD_BYTES = 16 << 20;
@@ -132,9 +133,12 @@ export function decodeManifest(key: string, bytes: Buffer): Manifest {
   return { ...manifest, release: oneLine(release), facts: { ...facts, summary: oneLine(facts.summary) } };
 }
 
-export const decodeEvents = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isEventsRecord)) as EventsRecord;
-export const decodeOwner = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isOwnerRecord)) as OwnerRecord;
-export const decodeParent = (key: string, bytes: Buffer) => oneLineEach(decode(key, bytes, isParentRecord)) as ParentRecord;
+export const decodeEvents = (key: string, bytes: Buffer) =>
+  oneLineEach(decode(key, bytes, isEventsRecord)) as EventsRecord;
+export const decodeOwner = (key: string, bytes: Buffer) =>
+  oneLineEach(decode(key, bytes, isOwnerRecord)) as OwnerRecord;
+export const decodeParent = (key: string, bytes: Buffer) =>
+  oneLineEach(decode(key, bytes, isParentRecord)) as ParentRecord;
 
 const checksumOf = (key: string, content: object) => checksum(key, JSON.stringify(content)).toString("hex");
 

@@ -7,8 +7,8 @@
  */
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { olderProgressIn } from "./older-lines.ts";
 import { oneLine } from "@coracle/base/quote";
+import { olderProgressIn } from "./older-lines.ts";
 
 export const JSON_LINES_VARIABLE = { name: "CORACLE_JSON_LINES", value: "true" } as const;
 

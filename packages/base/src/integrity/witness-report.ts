@@ -35,8 +35,7 @@ const MALFORMED = "no command is offered, since the witness or this member's rep
 export const isWellFormedConsent = (consent: unknown): boolean =>
   typeof consent === "string" && consent.split(" ").every((word) => OWN_ANNOTATION.test(word));
 
-const isNameOrAbsent = (name: unknown): boolean =>
-  name === undefined || isObjectName(name);
+const isNameOrAbsent = (name: unknown): boolean => name === undefined || isObjectName(name);
 
 /** Reads a pod's answer. In the result, names and consents are safe in a command, and phrases on a terminal. */
 export function parseWitnessReport(answer: unknown): WitnessReport | undefined {

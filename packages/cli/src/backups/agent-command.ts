@@ -6,12 +6,12 @@ import { type BackupContext, counted, readReport } from "@coracle/backup";
 import { countBytes, type FetchResult, unpackBackup } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
+import { quoted } from "@coracle/base/quote";
 import { nameOf } from "@coracle/kube";
 import { CliError } from "../errors.ts";
 import { type Agent, readyPodOf } from "./agent.ts";
 import type { Selection } from "./archive.ts";
 import { asSeenHere, urlOf } from "./settings.ts";
-import { quoted } from "@coracle/base/quote";
 
 /** The exit code if the container or the connection has ended. */
 const KILLED = 137;

@@ -3,6 +3,7 @@ import { access, chmod, chown, constants, mkdir, readdir, stat } from "node:fs/p
 import { dirname } from "node:path";
 import { waitFor } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
 import { nameOf, resource, resources } from "@coracle/kube";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolume } from "kubernetes-types/core/v1.js";
@@ -10,7 +11,7 @@ import { applyAll } from "../apply/all.ts";
 import { dryRun } from "../apply/dry-run.ts";
 import { itemName, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
-import { type ClusterRef } from "../hints.ts";
+import type { ClusterRef } from "../hints.ts";
 import { agentName } from "../installations/labels.ts";
 import { renameManifest } from "../installations/rename.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
@@ -26,7 +27,6 @@ import { cronJobs } from "./jobs.ts";
 import type { AgentSettings } from "./settings.ts";
 import type { Setup, SetupFlags } from "./setup.ts";
 import { trialName } from "./trial.ts";
-import { quoted } from "@coracle/base/quote";
 
 const volumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
 const claims = resources.persistentVolumeClaims;

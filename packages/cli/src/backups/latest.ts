@@ -3,6 +3,7 @@ import { basename } from "node:path";
 import type { BackupContext } from "@coracle/backup";
 import type { BackupListing } from "@coracle/backup/archive";
 import { columns } from "@coracle/base/cli";
+import { quoted } from "@coracle/base/quote";
 import { installationIn, originOf } from "../backup-context.ts";
 import { namespaceOf } from "../deployment.ts";
 import { CliError } from "../errors.ts";
@@ -16,7 +17,6 @@ import { backupsDir, backupsIn, isStale } from "./folders.ts";
 import { listByJob } from "./jobs.ts";
 import type { RestoreInputs } from "./restore-plan.ts";
 import { urlOf } from "./settings.ts";
-import { quoted } from "@coracle/base/quote";
 
 export interface Latest extends Pick<RestoreInputs, "source" | "from"> {
   /** Says which backup is taken, and why. */

@@ -3,8 +3,8 @@ import { rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { constants, hostname } from "node:os";
 import { join } from "node:path";
-import type { Home } from "../home.ts";
 import { writeErr } from "@coracle/base/terminal";
+import type { Home } from "../home.ts";
 
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

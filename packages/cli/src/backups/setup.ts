@@ -19,12 +19,12 @@ import {
   proxyVariablesIn,
 } from "@coracle/backup/archive";
 import { defined } from "@coracle/base";
+import { quoted } from "@coracle/base/quote";
 import { type CliError, usageError } from "../errors.ts";
 import type { System } from "../systems.ts";
 import { backupSystemOf, readKeyFile } from "./archive.ts";
 import { type Route, routeOf, withRoute } from "./route.ts";
 import { type AgentSettings, HOST_NAME, MOUNT_URL, urlOf } from "./settings.ts";
-import { quoted } from "@coracle/base/quote";
 
 export interface SetupFlags {
   readonly backupTo?: string;

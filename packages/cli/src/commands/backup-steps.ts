@@ -1,5 +1,6 @@
 /** What `backup`, `backups` and `restore` share. */
 
+import { writeErr } from "@coracle/base/terminal";
 import { isKubeError } from "@coracle/kube";
 import { backupContextOf } from "../backup-context.ts";
 import type { RunStep } from "../backups/restore-plan.ts";
@@ -11,7 +12,6 @@ import { timeoutOption } from "../options.ts";
 import { runStep } from "../progress.ts";
 import { findSystem, type System } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 export async function findSystemWithBackups(name: string): Promise<System> {
   const system = await findSystem(name);

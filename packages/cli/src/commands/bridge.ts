@@ -1,5 +1,6 @@
 /** `coracle audit`, `cover` and `transfer` inspect a token bridge, by running the system's own command in a pod. */
 import { PassThrough } from "node:stream";
+import { oneLineEach } from "@coracle/base/quote";
 import { type AuditReport, auditText, coverText, type Transfer, transferText } from "@coracle/bridge";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError, usageError, WRONG_USAGE } from "../errors.ts";
@@ -7,7 +8,6 @@ import { leaderPod } from "../leader-pod.ts";
 import { type PodCommand, pipeInPod } from "../pod-streams.ts";
 import { type BridgeRule, findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { oneLineEach } from "@coracle/base/quote";
 
 /** The exit code of an audit that could not be made. 1 means that it has found a difference. */
 const AUDIT_FAILED = 3;
@@ -36,7 +36,10 @@ export const isPayment = (command: string): boolean => PAYMENTS.some((form) => f
 export async function cover(call: CommandContext, [name = ""]: readonly string[]) {
   const report = await runAudit(call, name);
   if (report.cover?.payments.some(({ command }) => !isPayment(command)))
-    throw new CliError(`Pay nothing: a pod of ${name} offers a command that is no payment. Check that it runs your image.`, { exitCode: AUDIT_FAILED });
+    throw new CliError(
+      `Pay nothing: a pod of ${name} offers a command that is no payment. Check that it runs your image.`,
+      { exitCode: AUDIT_FAILED },
+    );
   call.output.result(report, () => coverText(report, call.options.force === true));
   if (!report.isClean || report.cover) process.exitCode = 1;
 }

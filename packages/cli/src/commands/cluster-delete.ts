@@ -1,3 +1,4 @@
+import { writeErr } from "@coracle/base/terminal";
 import { isConfirmed } from "../confirm.ts";
 import { usageError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
@@ -6,7 +7,6 @@ import { lossesText } from "../losses/find.ts";
 import { keepOptionsOf, keptText } from "../losses/keep.ts";
 import { clusterLosses, deleteCluster } from "../removal/cluster.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 export async function clusterDelete({ home, output, options }: CommandContext): Promise<void> {
   const keepOptions = keepOptionsOf(options);

@@ -2,10 +2,18 @@
 import { VERSION } from "../version.ts";
 import { backupCommands, upCommand } from "./backup-commands.ts";
 import { bridgeCommands } from "./bridge-commands.ts";
-import { chartOptions, context, keepOptions, namespace, release, serviceOptions, variant } from "./common-options.ts";
+import {
+  chartOptions,
+  context,
+  dryRun,
+  keepOptions,
+  namespace,
+  release,
+  serviceOptions,
+  variant,
+} from "./common-options.ts";
+import { repairCommands } from "./repair-commands.ts";
 import type { CommandDefinition } from "./types.ts";
-
-const dryRun = { flags: "--dry-run", description: "show what would be deleted and lost, and change nothing" };
 
 /** Only the names are listed here. The faults themselves are loaded when a drill runs. */
 const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard, switchover; \
@@ -227,27 +235,7 @@ export const commands: readonly CommandDefinition[] = [
     json: true,
     run: async (...call) => (await import("./switchover.ts")).switchover(...call),
   },
-  {
-    usage: "replace-disk <system> <pod>",
-    summary: "give a member an empty disk, after checking that the others have all its data",
-    options: [
-      context,
-      namespace,
-      release,
-      { flags: "--claim <name>", description: "replace only this PVC of the pod" },
-      dryRun,
-      { flags: "--force", description: "go on although something is lost; the old volume is then retained" },
-      ...keepOptions,
-      { flags: "--yes", description: "do not ask" },
-      {
-        flags: "--timeout <seconds>",
-        description: "how long to wait for a member that copies no data and gains no blocks (default 600)",
-      },
-    ],
-    examples: ["coracle replace-disk kvstore kvstore-1", "coracle replace-disk whitewater whitewater-2 --dry-run"],
-    json: true,
-    run: async (...call) => (await import("./replace-disk.ts")).replaceDisk(...call),
-  },
+  ...repairCommands,
   ...bridgeCommands,
   ...backupCommands,
   {

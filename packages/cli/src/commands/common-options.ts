@@ -34,3 +34,7 @@ export const keepOptions: readonly CommandOption[] = [
   { flags: "--no-backup", description: "keep no copy of the present data" },
   { flags: "--delete-keys", description: "go on without saving private keys, even if they hold coins" },
 ];
+export const dryRun: CommandOption = {
+  flags: "--dry-run",
+  description: "show what would be deleted and lost, and change nothing",
+};

@@ -1,12 +1,12 @@
 /** `coracle completion`: writes a shell's script from the table of commands, so that pressing Tab starts no program. */
 
 import { lookup } from "@coracle/base";
+import { writeOut } from "@coracle/base/terminal";
 import { faultKinds } from "@coracle/cluster/faults";
 import { faultNames, injectedNames } from "@coracle/drill";
 import { usageError } from "../errors.ts";
 import { SYSTEMS } from "./help-sections.ts";
 import type { CommandDefinition } from "./types.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 interface Flag {
   readonly names: readonly string[];

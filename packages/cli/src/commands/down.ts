@@ -1,5 +1,6 @@
 /** `coracle down`: removes a system from its cluster, and keeps its data unless told otherwise. */
 import type { BackupContext, Loss } from "@coracle/backup";
+import { writeErr } from "@coracle/base/terminal";
 import { isPodReady } from "@coracle/kube";
 import { backupContextOf, withLog } from "../backup-context.ts";
 import { removeAgent } from "../backups/install.ts";
@@ -23,7 +24,6 @@ import { withOtherManifests } from "../removal/other-manifests.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
 import { requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** Shows what would be lost, keeps a copy of it, deletes the system's objects, and waits until its pods have ended. */
 export async function down(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {

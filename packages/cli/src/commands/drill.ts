@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseHumanDurationMs } from "@coracle/base/duration";
+import { writeErr } from "@coracle/base/terminal";
 import {
   chooseWorkloads,
   type DataChecks,
@@ -54,7 +55,6 @@ import { undoAbandoned, undoRecorder } from "../supervision/undo-log.ts";
 import type { System } from "../systems.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** How long a user's own service may take to serve once its pods are ready. After that, its settings are probably wrong. */
 const START_TIMEOUT_MS = 30_000;
@@ -145,8 +145,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     throw error;
   } finally {
     drillContext?.close();
-    if (copy.dir)
-      writeErr(`The volumes from before the drill are kept until you delete them: ${copy.dir}\n`);
+    if (copy.dir) writeErr(`The volumes from before the drill are kept until you delete them: ${copy.dir}\n`);
   }
 }
 

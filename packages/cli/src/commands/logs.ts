@@ -1,4 +1,5 @@
 import { readLines } from "@coracle/base/lines";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 import { type KubeClient, type LogOptions, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { connect } from "../connect.ts";
@@ -8,7 +9,6 @@ import { findDeployment } from "../find-deployment.ts";
 import { numberOption } from "../options.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr, writeValue } from "@coracle/base/terminal";
 
 /**
  * Prints the logs of all pods of a system. Each line begins with the name of its pod. With `--follow`, continues until

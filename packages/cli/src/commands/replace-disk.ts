@@ -1,5 +1,6 @@
 /** `coracle replace-disk`: gives a member empty volumes, after checking that the others have all that it has. */
 import { type BackupContext, claimsOfPod, copiesOf, deleteClaims, type Loss, waitFor } from "@coracle/backup";
+import { writeErr } from "@coracle/base/terminal";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { backupContextOf, backupModuleOf, withLog } from "../backup-context.ts";
@@ -20,7 +21,6 @@ import { inventoryOf, isClaim } from "../removal/inventory.ts";
 import { findSystem } from "../systems.ts";
 import { witnessesOf } from "../witness.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 interface Disk {
   readonly deployment: SystemDeployment;

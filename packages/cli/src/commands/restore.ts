@@ -1,5 +1,7 @@
 /** `coracle restore`: finds and checks the backup, shows what would be lost, asks, keeps a copy, and restores. */
 import { isDestinationUrl } from "@coracle/backup/archive";
+import { quoted } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
 import { findAgent } from "../backups/agent.ts";
 import { findLatest } from "../backups/latest.ts";
 import { planRestore, type Replaced, type RestoreInputs, type RestorePlan } from "../backups/restore-plan.ts";
@@ -18,8 +20,6 @@ import { ignoring } from "../objects.ts";
 import { adviseOnInterrupt } from "../progress.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
-import { quoted } from "@coracle/base/quote";
 
 const UNCHANGED = "Nothing was changed.";
 const INTERRUPTED_RESTORE = "The restore may be unfinished. Keep clients away, and run the same command again.";

@@ -1,3 +1,4 @@
+import { writeErr } from "@coracle/base/terminal";
 import { isDrillError, waitUntilNone } from "@coracle/drill";
 import { ShardsError, scaleShards } from "@coracle/kube/shards";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -13,7 +14,6 @@ import { scaleWarning } from "../scale-warning.ts";
 import { shardsState } from "../shards.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const POLL_MS = 500;
 

@@ -1,14 +1,14 @@
 /** `coracle kubeconfig` and `coracle env`, which point a user's shell at the embedded cluster. */
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { quoted } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
 import { runningDaemon } from "../daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { programsRoot, workspaceRoot } from "../home.ts";
 import { standInFolders } from "../stand-in/folders.ts";
 import { kubectlAdvice, programFolder } from "./env-kubectl.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
-import { quoted } from "@coracle/base/quote";
 
 export async function kubeconfig({ home, output }: CommandContext): Promise<void> {
   if (!(await runningDaemon(home))) throw new CliError("No cluster runs here. Start one: coracle cluster start");

@@ -1,5 +1,6 @@
 /** `coracle status`: shows the pods, roles and addresses of running systems. */
 import { setTimeout as delay } from "node:timers/promises";
+import { writeErr } from "@coracle/base/terminal";
 import type { KubeClient } from "@coracle/kube";
 import { ifFound } from "@coracle/kube";
 import { connect } from "../connect.ts";
@@ -15,7 +16,6 @@ import { hasDrillModule, type System, systemNames } from "../systems.ts";
 import { supervisedResult } from "./supervised.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const PAUSE_MS = 2_000;
 /** Moves to the top of the terminal and clears it. */

@@ -1,5 +1,6 @@
 /** Decides which commands run under a supervisor, and turns the way they ended into a message and an exit code. */
 import { constants } from "node:os";
+import { writeErr } from "@coracle/base/terminal";
 import { INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
 import { catchInterrupts, INTERRUPTED_MESSAGE } from "../supervision/interrupt.ts";
 import { isSupervised } from "../supervision/supervised.ts";
@@ -7,7 +8,6 @@ import { type Ending, supervise } from "../supervision/supervisor.ts";
 import { undoAbandoned } from "../supervision/undo-log.ts";
 import { findSystem, hasDrillModule } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** Every drill has a supervisor, since every drill may be killed. */
 export async function supervisedDrill(call: CommandContext, args: readonly string[]): Promise<void> {

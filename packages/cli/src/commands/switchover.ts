@@ -1,3 +1,4 @@
+import { oneLineEach } from "@coracle/base/quote";
 import { connect, officialConfig } from "../connect.ts";
 import { CliError, usageError } from "../errors.ts";
 import { leaderPod } from "../leader-pod.ts";
@@ -5,7 +6,6 @@ import { refuseMismatch } from "../namespaces/choose.ts";
 import { execInPod } from "../pod-streams.ts";
 import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
-import { oneLineEach } from "@coracle/base/quote";
 
 /**
  * `coracle switchover`: changes the leader by running the system's own command in the leader's pod. This works on every

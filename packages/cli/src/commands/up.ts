@@ -1,3 +1,4 @@
+import { writeErr } from "@coracle/base/terminal";
 import { applyAll } from "../apply/all.ts";
 import { backupContextOf } from "../backup-context.ts";
 import { waitForFirstBackup } from "../backups/first-backup.ts";
@@ -29,7 +30,6 @@ import type { System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
 import { rememberValues, requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /**
  * Starts a system, either on the cluster of `--context` or on the embedded cluster, which is started if necessary. Then

@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
+import { quoted } from "@coracle/base/quote";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError } from "../errors.ts";
@@ -11,7 +12,6 @@ import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
 import { programsRoot } from "../home.ts";
 import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
-import { quoted } from "@coracle/base/quote";
 
 const program = join(programsRoot, "packages/cli/bin/coracle.js");
 /** Few, since the browser needs this machine too. */

@@ -1,6 +1,7 @@
 /** Tells from an object's labels and annotations which tool keeps it as it is. Pure. */
-import type { KubeObject } from "@coracle/kube";
+
 import { nameOr } from "@coracle/base/quote";
+import type { KubeObject } from "@coracle/kube";
 
 export const helmReleaseOf = ({ metadata }: KubeObject): string | undefined =>
   metadata?.annotations?.["meta.helm.sh/release-name"] ?? metadata?.labels?.["app.kubernetes.io/instance"];

@@ -1,9 +1,9 @@
 /** What `coracle status` and `coracle verify` advise when too few members are intact to elect a leader. */
 import type { LostMajority } from "@coracle/base/integrity";
+import { nameOr } from "@coracle/base/quote";
 import { nameOf } from "@coracle/kube";
 import type { DataPod } from "../data-pods.ts";
 import { type ClusterRef, kubectlCommand } from "../hints.ts";
-import { nameOr } from "@coracle/base/quote";
 
 export interface SalvageCommands {
   /** Restarts all members, and lets the damaged ones cut their logs. */

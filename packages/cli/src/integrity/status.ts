@@ -3,6 +3,7 @@ import { findLostMajority, INTEGRITY_PATH, type IntegrityReport } from "@coracle
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { DataPod } from "../data-pods.ts";
 import type { ClusterRef } from "../hints.ts";
+import { stuckEntryIn } from "../member-consent.ts";
 import { getFromPod } from "../metrics.ts";
 import { lostMajorityLines, salvageCommands } from "./lost-majority.ts";
 
@@ -40,6 +41,11 @@ export function dataAdvice(members: readonly DataStatus[], pods: readonly DataPo
   const lost = findLostMajority(members);
   return lost ? lostMajorityLines(lost, salvageCommands(pods, clusterRef)) : [];
 }
+
+export const skipAdvice = (members: readonly DataStatus[], command: string): string[] =>
+  members.some(({ problem }) => stuckEntryIn(problem?.problem))
+    ? [`If that entry stops all members, this checks them, copies their volumes and skips it: ${command}`]
+    : [];
 
 export function dataLines(members: readonly DataStatus[], advice: readonly string[] = []): string[] {
   const details = members.flatMap(({ member, problem, lastRepair }) => {

@@ -3,6 +3,8 @@ import { readdir, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type BackupContext, isLocalFailure, type Loss, type SaveOptions } from "@coracle/backup";
 import { syncPath } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
 import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { refOf, type SystemDeployment } from "../deployment.ts";
 import { CliError } from "../errors.ts";
@@ -10,8 +12,6 @@ import { type ClusterRef, contextFlag, coracleCommand, targetFlags } from "../hi
 import { titleOf } from "../installations/labels.ts";
 import { createKeptFolder, openKeptDir } from "./kept-folder.ts";
 import { withStatefulSets } from "./stopped-system.ts";
-import { writeErr } from "@coracle/base/terminal";
-import { quoted } from "@coracle/base/quote";
 
 export interface Kept {
   readonly kind: "data" | "keys" | "volumes" | "cluster";

@@ -1,6 +1,8 @@
 /** Keeps data of which no backup can be taken: its PersistentVolumes outlive their PVCs. */
 import { join } from "node:path";
 import { replaceFile } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import type { DeployedObject } from "../deployment.ts";
@@ -9,8 +11,6 @@ import { type ClusterRef, kubectlCommand } from "../hints.ts";
 import { ignoring, persistentVolumes } from "../objects.ts";
 import type { Kept } from "./keep.ts";
 import { createKeptFolder } from "./kept-folder.ts";
-import { writeErr } from "@coracle/base/terminal";
-import { quoted } from "@coracle/base/quote";
 
 /** A released volume binds again once it has forgotten the identity of its former PVC. */
 const UNBIND = { spec: { claimRef: { uid: null, resourceVersion: null } } };

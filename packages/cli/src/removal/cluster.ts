@@ -4,6 +4,7 @@ import { rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { BackupContext, Loss } from "@coracle/backup";
 import { renameDurably } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
 import { backupContextOf } from "../backup-context.ts";
 import { connectEmbedded } from "../connect.ts";
 import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
@@ -18,7 +19,6 @@ import { findLosses } from "../losses/find.ts";
 import { type KeepOptions, type Kept, keepCopies } from "../losses/keep.ts";
 import { createKeptFolder } from "../losses/kept-folder.ts";
 import { findSystem, systemNames } from "../systems.ts";
-import { quoted } from "@coracle/base/quote";
 
 /** The user's settings stay. Resolves with the copies that were kept. */
 export async function deleteCluster(home: Home, { skipsBackup, deletesKeys }: KeepOptions = {}): Promise<Kept[]> {

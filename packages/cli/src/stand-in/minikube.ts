@@ -1,6 +1,7 @@
 /** Imitates `minikube` on the embedded cluster, for guides such as https://minikube.sigs.k8s.io/docs/start/. */
 
 import { existsSync } from "node:fs";
+import { quoted } from "@coracle/base/quote";
 import { connectEmbedded } from "../connect.ts";
 import { stopDaemon } from "../daemon-control.ts";
 import { runningDaemon } from "../daemon-record.ts";
@@ -12,7 +13,6 @@ import { standInFolder } from "./folders.ts";
 import { describeImages } from "./images.ts";
 import { nodeAddress, urlsOf } from "./services.ts";
 import type { Invocation, StandIn } from "./types.ts";
-import { quoted } from "@coracle/base/quote";
 
 /** The exit codes of `minikube status`: if the cluster is stopped, and if there is none. */
 const STOPPED = 7;

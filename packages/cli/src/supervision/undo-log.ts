@@ -4,11 +4,11 @@ import { mkdirSync, rmSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceFileSync } from "@coracle/base/files";
+import { writeErr } from "@coracle/base/terminal";
 import { identityOf, isAlive } from "@coracle/cluster/identity";
 import type { UndoStep } from "@coracle/drill";
 import { CliError, NO_VERDICT } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 interface Entry {
   readonly drill: ReturnType<typeof identityOf>;
@@ -62,9 +62,7 @@ export async function undoAbandoned(clusterRef: ClusterRef): Promise<void> {
     if (!entry?.drill || entry.context !== clusterRef.context || isAlive(entry.drill)) continue;
     try {
       if (entry.server !== (await serverOf(clusterRef))) {
-        writeErr(
-          `On another cluster, ${entry.server}, ${titleOf(entry.step)} may still be in force: ${file}\n`,
-        );
+        writeErr(`On another cluster, ${entry.server}, ${titleOf(entry.step)} may still be in force: ${file}\n`);
         continue;
       }
       await undo(clusterRef, entry.step);

@@ -1,4 +1,7 @@
 /** Runs a system's command in one of its pods. */
+
+import { PassThrough, type Writable } from "node:stream";
+import { escapeControls } from "@coracle/base/quote";
 import { isPodReady, type KubeClient, resources } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { officialConfig } from "../connect.ts";
@@ -6,12 +9,12 @@ import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { exitCodeOf } from "../pod-streams.ts";
 import type { InPod } from "../shell-rule.ts";
-import { escapeControls } from "@coracle/base/quote";
-import { PassThrough, type Writable } from "node:stream";
 
 /** A file or a pipe may get a backup, which must stay as it is. */
 const escapedOnTerminal = (stream: NodeJS.WriteStream): Writable =>
-  stream.isTTY ? new PassThrough({ encoding: "utf8" }).on("data", (text: string) => stream.write(escapeControls(text))) : stream;
+  stream.isTTY
+    ? new PassThrough({ encoding: "utf8" }).on("data", (text: string) => stream.write(escapeControls(text)))
+    : stream;
 
 /** Resolves with the exit code. Undefined if no pod is ready. */
 export async function runInPod(
@@ -30,8 +33,16 @@ export async function runInPod(
     const fail = ({ message }: Partial<Error>): void =>
       reject(new CliError(`${command.join(" ")} could not be run in ${namespace}/${pod}: ${message ?? "refused"}.`));
     exec
-      .exec(namespace, pod, container, [...command], escapedOnTerminal(process.stdout), escapedOnTerminal(process.stderr), null, false, (status) =>
-        resolve(exitCodeOf(status)),
+      .exec(
+        namespace,
+        pod,
+        container,
+        [...command],
+        escapedOnTerminal(process.stdout),
+        escapedOnTerminal(process.stderr),
+        null,
+        false,
+        (status) => resolve(exitCodeOf(status)),
       )
       .then((socket) => socket.on("close", () => fail({ message: "the pod ended" })), fail);
   });

@@ -4,6 +4,7 @@
  * another program may be listening.
  */
 import { basename } from "node:path";
+import { writeErr } from "@coracle/base/terminal";
 import { resources, SYSTEM_LABEL } from "@coracle/kube";
 import { importFromSystem } from "../build-on-demand.ts";
 import { connect } from "../connect.ts";
@@ -16,7 +17,6 @@ import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shel
 import { findSystem, type System } from "../systems.ts";
 import { runInPod } from "./in-pod.ts";
 import { fillAddresses, variablesOf } from "./variables.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** The exit code that all systems' commands use if no server could be reached. */
 const NO_SERVER = 3;

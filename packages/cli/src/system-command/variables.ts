@@ -1,11 +1,11 @@
 /** The variables that pass the addresses and passwords of a running system to its command. */
 
 import { createServer } from "node:net";
+import { writeErr } from "@coracle/base/terminal";
 import { type KubeClient, resources } from "@coracle/kube";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { secretReader } from "../installations/secrets.ts";
 import type { ByAddress } from "../shell-rule.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 interface Address {
   readonly host: string;

@@ -1,8 +1,8 @@
 /** The types of a sharded system's status, which its pods serve at `/shards`, and of its sharding configuration. */
 
+import { oneLineEach } from "@coracle/base/quote";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { KubeClient } from "../index.ts";
-import { oneLineEach } from "@coracle/base/quote";
 
 /** `coracle.shards` in a system's package.json. */
 export interface ShardsRule {
@@ -69,7 +69,10 @@ export const knowsShards = ({ spec }: Pod): boolean =>
 /** Undefined if the pod gives no answer, as while it starts. */
 export function askForShards(kube: KubeClient, { port }: ShardsRule, pod: Pod): Promise<ShardsReport | undefined> {
   const path = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${pod.metadata?.name}:${port}/proxy/shards`;
-  return kube.raw<ShardsReport>({ method: "GET", path, timeoutMs: TIMEOUT_MS }).then(oneLineEach).catch(() => undefined);
+  return kube
+    .raw<ShardsReport>({ method: "GET", path, timeoutMs: TIMEOUT_MS })
+    .then(oneLineEach)
+    .catch(() => undefined);
 }
 
 /** The coordinator's report if it answers, otherwise that of another pod. */

@@ -1,7 +1,8 @@
 /** Formats and parses the "record": the Lease annotation that holds the in-sync set and the cluster's id, as JSON. */
+
+import { oneLine, quoted } from "@coracle/base/quote";
 import type { LeaseRef, ObservedLease, Position, ReplicationMode } from "../types.ts";
 import type { InSyncSet } from "./messages.ts";
-import { oneLine, quoted } from "@coracle/base/quote";
 
 /** What the record says about commits, in `sync` mode, so that a loss of entries shows. Earlier versions drop it. */
 export interface CommitProof {

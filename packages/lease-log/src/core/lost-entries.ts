@@ -99,7 +99,7 @@ export function candidacyAfterLoss(node: NodeState, { observed, record, reports 
 }
 
 const waitFor = (node: NodeState, silent: readonly string[], writtenOff: readonly string[]): Candidacy => ({
-  abstain: `waiting for ${silent.join(", ")}, which may hold entries that this disk lacks. To give those up for good: ${writeOffCommand(node, [...writtenOff, ...silent])}`,
+  abstain: `waiting for ${silent.join(", ")}, which may hold entries that this disk lacks. To give those up for good, use coracle accept-loss with --member, or: ${writeOffCommand(node, [...writtenOff, ...silent])}`,
   retryMs: REPORT_RETRY_MS,
 });
 

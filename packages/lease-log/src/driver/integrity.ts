@@ -195,7 +195,7 @@ export class Integrity {
     if (!entry) return "restart this member to find out which";
     if (this.#skips.obstacle !== undefined) return `it is not skipped, because ${this.#skips.obstacle}`;
     return this.#settings.listen
-      ? `if it stops all members, skip it: ${annotateCommand(this.#settings.election.leaseRef, SKIP_ANNOTATION, formatEntry(entry))}`
+      ? `if it stops all members, skip it with coracle skip-entry, or: ${annotateCommand(this.#settings.election.leaseRef, SKIP_ANNOTATION, formatEntry(entry))}`
       : `to skip it, start with SKIP_ENTRY=${formatEntry(entry)}`;
   }
 

@@ -1,7 +1,8 @@
 /** Formats log lines as JSON, or as text for a terminal. */
+
+import { escapeControls } from "@coracle/base/quote";
 import { loggable } from "./redact.ts";
 import type { LogFields, LogLevel } from "./types.ts";
-import { escapeControls } from "@coracle/base/quote";
 
 export interface LogLine {
   readonly time: Date;

@@ -12,6 +12,7 @@ import {
 } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
 import { checkedJson } from "@coracle/base/integrity";
+import { quoted } from "@coracle/base/quote";
 import { isKubeError, isPodReady, nameOf } from "@coracle/kube";
 import type { ChainTip } from "../copies/chain-stream.ts";
 import { BlockchainError, messageOf } from "../errors.ts";
@@ -29,7 +30,6 @@ import {
 } from "./members.ts";
 import { readPassphrases } from "./passphrases.ts";
 import { ANSWERS, hasWalletVolume, readWalletVolume, WALLETS } from "./wallet-volumes.ts";
-import { quoted } from "@coracle/base/quote";
 
 export const COPY_COMMAND = ["blockchain", "backup"];
 

@@ -2,12 +2,12 @@
 import { createInterface } from "node:readline";
 import { pipeline } from "node:stream/promises";
 import type { PartFlags } from "@coracle/backup/member";
+import { writeOut } from "@coracle/base/terminal";
 import { parseJson } from "@coracle/base/text";
 import { type Command, Option } from "commander";
 import type { NodeClient } from "../copies/chain-stream.ts";
 import type { WalletImport } from "../copies/import-wallets.ts";
 import { BlockchainError } from "../errors.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const print = (line: string): void => writeOut(`${line}\n`);
 

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { withCommonSpellings } from "@coracle/base/cli";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
 import { VERSION } from "../node/version.ts";
 import { jsonText } from "../rpc/json.ts";
@@ -12,7 +13,6 @@ import { callRpc, type RpcTarget, readCookie, tryBatch } from "./rpc-client.ts";
 import { parametersOf, type Sources } from "./secret-parameters.ts";
 import { type StandardInput, standardInput } from "./standard-input.ts";
 import { nodeStatus, statusText } from "./status.ts";
-import { writeErr, writeValue } from "@coracle/base/terminal";
 
 const USAGE_ERROR = 2;
 const EXAMPLES = `

@@ -1,5 +1,6 @@
 /** What a restore loads: a checked backup, or checked dumps of Redis (dump-source.ts). */
 import { dirname } from "node:path";
+import { quoted } from "@coracle/base/quote";
 import { type OnBytes, readCounting } from "../read-counting.ts";
 import { collectionIdIn } from "../store/collections/head.ts";
 import { collectionIdOf, isSystemRow } from "../store/collections/parts.ts";
@@ -9,7 +10,6 @@ import { type Batch, buildCommand } from "./content.ts";
 import type { OwnsKey } from "./restore-shards.ts";
 import { systemRows } from "./shards/merge.ts";
 import { keysIn } from "./snapshot-keys.ts";
-import { quoted } from "@coracle/base/quote";
 
 export interface SourceFacts {
   readonly file: string;

@@ -1,5 +1,6 @@
 /** Defines the client subcommands of the `kvstore` CLI, with the library commander. */
 import { withCommonSpellings } from "@coracle/base/cli";
+import { writeErr, writeValue } from "@coracle/base/terminal";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { describeChecked, describeRestore } from "../backup/restore-report.ts";
 import { callOnce, type Target } from "../client/client.ts";
@@ -11,7 +12,6 @@ import { VERSION } from "../server/version.ts";
 import { parsePositive, parseWhole } from "./arguments.ts";
 import { DATA_COMMANDS } from "./data-commands.ts";
 import { addMigrate } from "./migrate/commands.ts";
-import { writeErr, writeValue } from "@coracle/base/terminal";
 
 interface GlobalOptions extends TlsFlags {
   readonly host: string;

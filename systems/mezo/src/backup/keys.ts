@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { BackupContext, BackupResult, SaveKeysOptions } from "@coracle/backup";
 import { replaceFile } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
 import { ifFound, isKubeError, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Secret } from "kubernetes-types/core/v1.js";
@@ -9,7 +10,6 @@ import { MezoError } from "../errors.ts";
 import { jsonText } from "../files.ts";
 import { manifestNameOf, ownName, type Scope } from "../names.ts";
 import { FAUCET_SECRET, SIDECAR_SECRET, validatorSets } from "./context.ts";
-import { quoted } from "@coracle/base/quote";
 
 /** A numbered series of Secrets has ended after this many absent names. */
 const GAP_LIMIT = 10;

@@ -1,11 +1,11 @@
 /** Defines the command line with commander. */
 import { withCommonSpellings } from "@coracle/base/cli";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 import { Command, CommanderError } from "commander";
 import { defaultHome, homeAt } from "../home.ts";
 import { versionOf } from "../version.ts";
 import { withPrompter } from "./prompt.ts";
 import type { CommandContext, Terminal } from "./shared.ts";
-import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const USAGE_ERROR = 2;
 const EXAMPLES = `

@@ -3,9 +3,9 @@
  */
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
+import { writeErr } from "@coracle/base/terminal";
 import { MezoError } from "../errors.ts";
 import type { Prompter } from "./shared.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const nullOutput = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 

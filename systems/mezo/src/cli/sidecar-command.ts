@@ -1,4 +1,6 @@
 /** The flags and environment variables of `mezod ethereum-sidecar`. */
+
+import { writeErr } from "@coracle/base/terminal";
 import { type Command, Option } from "commander";
 import { DEFAULT_MAX_FEE_GWEI } from "../bridge/fees.ts";
 import { NETWORKS, type Network } from "../bridge/networks.ts";
@@ -6,7 +8,6 @@ import { MezoError } from "../errors.ts";
 import { readText } from "../files.ts";
 import { type Account, accountFromMnemonic, isMnemonic } from "../keys/account.ts";
 import { versionOf } from "../version.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const PREFIX = "ethereum-sidecar.server.";
 /** It has no flag, because others can see command lines. */

@@ -1,4 +1,6 @@
 /** `mojave-sequencer audit` and `cover`: compare the bridge's transfers on Bitcoin with those on the rollup. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { type AuditReport, auditText, coverText } from "@coracle/bridge";
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
@@ -7,7 +9,6 @@ import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT = `Reads Bitcoin's blocks and the rollup's, and checks that every deposit and withdrawal has ended at most once, and that the
 bridge's coins cover the rollup's. Exits with 1 if not, and with 3 if Bitcoin can't be read. The sequencer goes on meanwhile.`;

@@ -7,9 +7,9 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { writeOut } from "@coracle/base/terminal";
 import { podIdentity, privateFolder } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 export interface BackgroundProcess {
   /** The name of the program's files: `node` for `mojave-node`. */

@@ -1,6 +1,7 @@
 /** `mojave-sequencer backup`, `restore`, `backups` and `export-keys`. */
 import { pipeline } from "node:stream/promises";
 import type { PartFlags } from "@coracle/backup/member";
+import { writeOut } from "@coracle/base/terminal";
 import { type Command, Option } from "commander";
 import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
@@ -9,7 +10,6 @@ import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR, type SequencerSettings } from "../sequencer/settings.ts";
 import { RESTORE_OPTIONS } from "./restore-options.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT_BACKUP = `Writes all that the rollup has to standard output, while blocks go on. The sequencers' private key is in it: keep it secret.
 

@@ -1,8 +1,8 @@
 /** What the command lines of mojave's programs have in common. */
 import { packageVersion, withCommonSpellings } from "@coracle/base/cli";
+import { writeOut } from "@coracle/base/terminal";
 import { type Command, CommanderError } from "commander";
 import { startServer, stopDaemon } from "./background.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 /** Resolves with the exit code. Rejects with the error of the command. */
 export async function runCommandLine(program: Command, argv: readonly string[]): Promise<number> {

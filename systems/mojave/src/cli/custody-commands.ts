@@ -1,4 +1,6 @@
 /** `mojave-sequencer custody` and `custody plan`: show the bridge's multisig signers, and plan a change of them. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { type ConfigOf, setting } from "@coracle/pod";
 import type { Command } from "commander";
 import type { CustodyRecords } from "../custody/overview.ts";
@@ -6,7 +8,6 @@ import { callOperator } from "../operator/client.ts";
 import { SIGNER_URLS } from "../options/custody.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const ABOUT = `Asks every signer how it is, and shows who holds the deposits. Exits with 1 if too few signers can sign a payout.`;
 

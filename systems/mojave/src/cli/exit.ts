@@ -1,4 +1,6 @@
 /** `mojave-node claim` and `takeover`: the two ways to get coins out without the sequencers. */
+
+import { writeOut } from "@coracle/base/terminal";
 import type { ConfigOf } from "@coracle/pod";
 import { Command } from "commander";
 import { BITCOIN_OPTIONS, requireBitcoinAddress } from "../bitcoin/access.ts";
@@ -6,7 +8,6 @@ import { MojaveError } from "../errors.ts";
 import { SIGNER_URLS } from "../options/custody.ts";
 import { addOptions } from "../options/table.ts";
 import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   "signer.urls": {

@@ -1,7 +1,8 @@
 /** The fee options of the commands that write to Bitcoin with the user's wallet. */
+
+import { writeErr } from "@coracle/base/terminal";
 import { type ConfigOf, setting } from "@coracle/pod";
 import type { SendOptions } from "../forced/send.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 export const FEE_OPTIONS = {
   feeRate: setting.integer({

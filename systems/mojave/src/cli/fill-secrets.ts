@@ -1,9 +1,9 @@
 /** `mojave-sequencer fill-secrets SECRET/KEY...`: gives each key a random value, unless it has one. */
 import { randomBytes } from "node:crypto";
+import { writeOut } from "@coracle/base/terminal";
 import { connectKube } from "@coracle/kube";
 import { ensureSecret } from "@coracle/pod";
 import { MojaveError } from "../errors.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 export async function fillSecrets(keys: readonly string[]): Promise<void> {
   const kube = await connectKube();

@@ -1,4 +1,6 @@
 /** `mojave-node force`: writes a signed transaction to Bitcoin, from where the sequencers must take it. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { type Bytes, decodeTransaction, fromHex, toChecksumAddress, toHex } from "@coracle/evm";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
@@ -12,7 +14,6 @@ import { sendForced } from "../forced/send.ts";
 import { readNetwork } from "../network/network.ts";
 import { addOptions } from "../options/table.ts";
 import { FEE_OPTIONS, feesOf } from "./fee-options.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   network: setting.string({

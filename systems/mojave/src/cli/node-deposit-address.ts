@@ -1,4 +1,6 @@
 /** `mojave-node deposit-address`: gets an account's deposit address, and checks that only the signers can spend from it. */
+
+import { writeErr, writeOut } from "@coracle/base/terminal";
 import { areEqual, EMPTY } from "@coracle/evm";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
@@ -10,7 +12,6 @@ import { parseAccount } from "../deposits/requests.ts";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
-import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({ placeholder: "<url>", help: "JSON-RPC of the node to ask", default: LOCAL_NODE }),
@@ -29,8 +30,7 @@ export const depositAddressCommand = (): Command =>
       parseAccount(account);
       const address = String(await callNode(node, "moj_getDepositAddress", [account]));
       if (custody) requireDerived(address, account, custody);
-      else
-        writeErr("This is the word of that node. To check it against the signers' keys, add --custody.\n");
+      else writeErr("This is the word of that node. To check it against the signers' keys, add --custody.\n");
       writeOut(`${address}\n`);
     });
 

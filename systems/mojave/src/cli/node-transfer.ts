@@ -1,11 +1,12 @@
 /** `mojave-node transfer`: follows a deposit or a withdrawal without the sequencers. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { type Transfer, transferText } from "@coracle/bridge";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
 import { MojaveError } from "../errors.ts";
 import { addOptions } from "../options/table.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({ placeholder: "<url>", help: "JSON-RPC of the node to ask", default: LOCAL_NODE }),

@@ -1,5 +1,6 @@
 /** `mojave-sequencer status`, `pause` and others: the commands that an operator runs in a sequencer's pod. */
 
+import { writeOut } from "@coracle/base/terminal";
 import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
 import type { BridgeStatus } from "../bridge/status.ts";
@@ -15,7 +16,6 @@ import type { SweepResult } from "../operator/sweep.ts";
 import { addOptions } from "../options/table.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 import type { SettlementStatus } from "../settlement/status.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 interface OperatorCommand {
   readonly name: string;

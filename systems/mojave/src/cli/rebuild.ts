@@ -4,13 +4,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { writeErr } from "@coracle/base/terminal";
 import { type ConfigOf, setting } from "@coracle/pod";
 import type { Command } from "commander";
 import { BITCOIN_OPTIONS, FIRST_REVEAL, FROM_HEIGHT, requireBitcoinAddress } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { NETWORK } from "../options/common.ts";
 import { addOptions } from "../options/table.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const ABOUT = `Executes the blocks that are on Bitcoin, checks their hashes, and writes a backup to standard output. Restore it like any other:
 the sequencers then go on after the last commitment. Stop them before you begin, if any still runs.

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { progressLine, wantsJsonLines } from "@coracle/backup";
 import { pause } from "@coracle/base/async";
+import { writeOut } from "@coracle/base/terminal";
 import { addressOfKey, fromHex, toHex } from "@coracle/evm";
 import { type ComparedBackup, compare, FORCE_ADVICE, findCommitments, missingCommitment } from "../backup/compare.ts";
 import { type RestoreOptions, replaceByBackup, restoreBackup } from "../backup/copy.ts";
@@ -19,7 +20,6 @@ import { withProgress } from "../rebuild/progress.ts";
 import type { Records } from "../records/records.ts";
 import { hasReachedBitcoin } from "../records/stop.ts";
 import type { RestoreSettings } from "./restore-options.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 /** A node that has only just heard of a block has it after this time. */
 const BLOCK_FETCH_MS = 5000;

@@ -1,4 +1,6 @@
 /** The commands and options of `mojave-sequencer`. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { Command } from "commander";
 import { MojaveError } from "../errors.ts";
 import { addOptions, ignoredOptions } from "../options/table.ts";
@@ -9,7 +11,6 @@ import { runCommandLine } from "./command-line.ts";
 import { addCustodyCommands } from "./custody-commands.ts";
 import { addOperatorCommands } from "./operator-commands.ts";
 import { addRebuildCommand } from "./rebuild.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const KEY_WARNING =
   "--private_key can be seen by everybody on this machine: set PRIVATE_KEY or PRIVATE_KEY_FILE instead";

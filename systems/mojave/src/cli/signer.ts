@@ -2,6 +2,7 @@
 
 import { pipeline } from "node:stream/promises";
 import { joinHostPort } from "@coracle/base/address";
+import { writeErr, writeOut } from "@coracle/base/terminal";
 import { Command } from "commander";
 import type { SignerStatus } from "../custody/client.ts";
 import { MojaveError } from "../errors.ts";
@@ -11,7 +12,6 @@ import { exportText, importKey, markExported, readKey, readOrCreateKey } from ".
 import { SIGNER_OPTIONS, type SignerSettings } from "../signer/settings.ts";
 import { startServer, stopDaemon } from "./background.ts";
 import { runCommandLine } from "./command-line.ts";
-import { writeErr, writeOut } from "@coracle/base/terminal";
 
 const HELP = `
 In Kubernetes it listens on all addresses, where a NetworkPolicy keeps others out. Elsewhere it listens on 127.0.0.1 and runs in the background:
@@ -82,8 +82,7 @@ async function exportKey({ keyFile, custody }: SignerSettings, withCustody: bool
   const key = await readKey(keyFile);
   if (!key) throw new MojaveError("missing", `There is no key in ${keyFile}. Name its file with --key-file.`);
   await pipeline([exportText(key, withCustody ? custody : undefined)], process.stdout, { end: false });
-  if (custody && !withCustody)
-    writeErr("Spending needs CUSTODY too. --with-custody adds it to the copy.\n");
+  if (custody && !withCustody) writeErr("Spending needs CUSTODY too. --with-custody adds it to the copy.\n");
   if (!custody && withCustody) writeErr("CUSTODY is not set. Export the key again once it is.\n");
   await markExported(keyFile, key);
 }

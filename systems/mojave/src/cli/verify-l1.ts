@@ -1,4 +1,6 @@
 /** `mojave-node verify-l1`: compares the commitments on Bitcoin with a node's blocks. */
+
+import { writeOut } from "@coracle/base/terminal";
 import { toChecksumAddress, toQuantity } from "@coracle/evm";
 import { type ConfigOf, setting } from "@coracle/pod";
 import { Command } from "commander";
@@ -9,7 +11,6 @@ import { addOptions } from "../options/table.ts";
 import type { MinedCommitment } from "../settlement/reader.ts";
 import type { NodeBlock, RollupNode, Verification } from "../settlement/verify.ts";
 import { callNode, LOCAL_NODE } from "./call-node.ts";
-import { writeOut } from "@coracle/base/terminal";
 
 const OPTIONS = {
   node: setting.string({

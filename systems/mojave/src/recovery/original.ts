@@ -1,5 +1,6 @@
 /** Looks for the sequencers that a backup was taken from, in the cluster into which it is restored. */
 import type { BackupContext } from "@coracle/backup";
+import { isObjectName } from "@coracle/base/quote";
 import { toChecksumAddress } from "@coracle/evm";
 import { resources } from "@coracle/kube";
 import { LEASE } from "../backup/context.ts";
@@ -10,7 +11,6 @@ import type { SequencerStatus } from "../operator/status.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { locationOf } from "../settlement/authority.ts";
-import { isObjectName } from "@coracle/base/quote";
 
 const HEALTH_PORT = 9595;
 const TIMEOUT_MS = 10_000;

@@ -3,12 +3,12 @@
  * write them to a file.
  */
 import { replaceFile } from "@coracle/base/files";
+import { writeErr } from "@coracle/base/terminal";
 import { clusterDomain, PodError, silentLogger } from "@coracle/pod";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { addressOf } from "../membership/pod-locations.ts";
 import { peerLines, startDiscovery } from "../node/peers.ts";
 import { print } from "./shared.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** Timers are limited to 31 bits of milliseconds. */
 const MAX_WAIT_SECONDS = 2_147_483;

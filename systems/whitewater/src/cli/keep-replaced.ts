@@ -3,9 +3,9 @@ import { access, constants, mkdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { isatty } from "node:tty";
+import { writeErr } from "@coracle/base/terminal";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import type { Target } from "./client.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 export interface KeepOptions {
   readonly backup?: boolean;

@@ -2,13 +2,13 @@
 
 import { isUtf8 } from "node:buffer";
 import { buffer } from "node:stream/consumers";
+import { writeErr } from "@coracle/base/terminal";
 import type { Command } from "commander";
 import { requestJson, sendRequest } from "./client.ts";
 import { KEEP_OPTIONS, type KeepOptions, keepReplaced } from "./keep-replaced.ts";
 import { type Arguments, type GlobalOptions, print } from "./shared.ts";
 import type { KeyLine } from "./text.ts";
 import { type WatchLine, watchEvents } from "./watch.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 interface KeyOptions extends KeepOptions {
   readonly prefix?: boolean;

@@ -1,11 +1,11 @@
 /** Live migration from etcd: copies its data, then follows its changes. Clients only pause for the last step. */
 import type { Readable } from "node:stream";
 import { pause } from "@coracle/base/async";
+import { writeErr } from "@coracle/base/terminal";
 import { WhitewaterError } from "../errors.ts";
 import type { EtcdSource } from "./etcd-client.ts";
 import { changesAfter, presentRevision } from "./etcd-source.ts";
 import type { ChangeFollower } from "./restore.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 const QUIET_SECONDS = 10;
 

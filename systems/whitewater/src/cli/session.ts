@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
+import { writeErr } from "@coracle/base/terminal";
 import { messageOf, WhitewaterError } from "../errors.ts";
 import { type HttpResponse, responseError } from "./http-response.ts";
-import { writeErr } from "@coracle/base/terminal";
 
 /** Sends `body` to `/v1/authenticate`. */
 export type Authenticate = (body: string) => Promise<HttpResponse>;

@@ -1,6 +1,7 @@
 /** Parts that all commands share. */
-import type { Target } from "./client.ts";
+
 import { writeValue } from "@coracle/base/terminal";
+import type { Target } from "./client.ts";
 
 export interface GlobalOptions {
   readonly target: Target;

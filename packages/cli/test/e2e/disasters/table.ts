@@ -94,7 +94,7 @@ const rows: readonly Row[] = [
       await production.write("before-loss");
       const { marks, archived } = production;
       await emptyDisks(production);
-      await production.ok(await diagnose(production, ACCEPT));
+      await production.ok((await diagnose(production, ACCEPT)).replace(/ accept-loss \S+/, "$& --yes"));
       production.marks = [];
       await production.untilServing();
       await production.write("after-loss");

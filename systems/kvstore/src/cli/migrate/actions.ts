@@ -1,5 +1,6 @@
 /** What the subcommands of `kvstore migrate` do. Results go to stdout, and progress to stderr. */
 
+import { writeErr, writeOut } from "@coracle/base/terminal";
 import { saveSafetyCopy } from "../../backup/replace.ts";
 import type { Target } from "../../client/client.ts";
 import { KvStoreError, unchangedRefusal } from "../../errors.ts";
@@ -28,7 +29,6 @@ import {
   warningLine,
 } from "./reports.ts";
 import { findSource, requireSource, type SourceFlags } from "./source.ts";
-import { writeErr, writeOut } from "@coracle/base/terminal";
 
 /** Each subcommand has only its own. */
 export interface MigrateFlags extends SourceFlags {

@@ -1,0 +1,166 @@
+/** `coracle accept-loss` and `coracle skip-entry`: check, ask, copy the volumes, check again, and only then annotate. */
+import { isDeepStrictEqual } from "node:util";
+import type { BackupContext } from "@coracle/backup";
+import { messageOf } from "@coracle/base";
+import { quoted } from "@coracle/base/quote";
+import { writeErr } from "@coracle/base/terminal";
+import { resources } from "@coracle/kube";
+import { backupContextOf, withLog } from "../backup-context.ts";
+import { isConfirmed } from "../confirm.ts";
+import { connect } from "../connect.ts";
+import { namespaceOf, refOf, type SystemDeployment } from "../deployment.ts";
+import { annotate, objectOf, restart, untilServing } from "../emergency/carry-out.ts";
+import { planLoss, planSkip, planWriteOff, refusal } from "../emergency/plan.ts";
+import { takeSafetyCopy } from "../emergency/safety-copy.ts";
+import { surveyOf } from "../emergency/survey.ts";
+import type { Step, Survey } from "../emergency/types.ts";
+import { CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { targetFlags } from "../hints.ts";
+import type { Kept } from "../losses/keep.ts";
+import { createKeptFolder } from "../losses/kept-folder.ts";
+import { numberOption, timeoutOption } from "../options.ts";
+import { adviseOnInterrupt, runStep } from "../progress.ts";
+import { findSystem } from "../systems.ts";
+import type { CommandContext } from "./types.ts";
+
+interface Emergency {
+  readonly title: string;
+  readonly consequence: string;
+  /** Why a plan has no step. */
+  readonly nothingToDo: string;
+  plan(survey: Survey, shard: number | undefined): Step[];
+}
+
+const CAUTIONS: Readonly<Record<string, string>> = {
+  whitewater: "An empty store has no users, and an old one uses revisions again.",
+  blockchain: "The coins of missing wallets are lost, unless you have their recovery phrases.",
+  mezo: "Validators sign heights a second time, and withdrawals are not paused: first stop the sidecar that pays (docs/guides/mezo-disaster-recovery.md).",
+};
+
+export function acceptLoss(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const lost = call.options.member as string | undefined;
+  if (name === "mojave" && lost === undefined)
+    throw usageError(
+      "mojave can't go on without blocks that Bitcoin may have: use coracle restore mojave. To give up one sequencer, add --member POD",
+    );
+  return run(call, name, {
+    title: "Accept the loss",
+    consequence:
+      `What these disks lack is lost, also if it was acknowledged. Backups were not checked, and may have it. ${CAUTIONS[name] ?? ""}`.trim(),
+    nothingToDo: "The members that answer report no loss that they all share.",
+    plan: (survey, shard) => (lost === undefined ? planLoss(survey, shard) : planWriteOff(survey, lost, shard)),
+  });
+}
+
+export function skipEntry(call: CommandContext, [name = "", entry]: readonly string[]): Promise<void> {
+  if (entry !== undefined && !/^\d+:\d+$/.test(entry)) throw usageError(`An entry is EPOCH:INDEX, not ${entry}.`);
+  return run(call, name, {
+    title: "Skip the entry",
+    consequence: "All writes of that entry are dropped. More memory or a newer release might still apply it.",
+    nothingToDo: "No member that answers names an entry that has stopped it.",
+    plan(survey, shard) {
+      if (survey.lease === undefined) throw usageError(`${name} can't skip an entry. kvstore and mojave can.`);
+      return planSkip(survey, entry, shard);
+    },
+  });
+}
+
+async function run(call: CommandContext, name: string, emergency: Emergency): Promise<void> {
+  const { options, output } = call;
+  const timeoutMs = timeoutOption(options.timeout, 600);
+  const system = await findSystem(name);
+  if (options.shard !== undefined && !system.shards) throw usageError(`${name} has no shards.`);
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, system, { isDestructive: true });
+  const namespace = namespaceOf(deployment);
+  const steps = await check(call, deployment, emergency);
+  const report = { system: name, namespace, steps };
+  const slots = slotLines(call, deployment, steps);
+  const preview = [...steps.flatMap(stepLines), emergency.consequence, ...slots].join("\n");
+  if (options.dryRun === true)
+    return output.result({ ...report, isDryRun: true }, () => `${preview}\nNothing was changed.`);
+  writeErr(`${preview}\n`);
+  if (
+    options.yes !== true &&
+    !(await isConfirmed(`${emergency.title} of ${deployment.installation} in namespace ${namespace}?`))
+  )
+    throw usageError("Nothing was changed. To go on without a question, add --yes");
+  const context = await backupContextOf(call, deployment, { timeoutMs });
+  const kept = options.backup === false ? [] : [await keep(call, context, steps)];
+  // A member may have come back with the data during the question or the copy.
+  if (!isDeepStrictEqual(termsOf(await check(call, deployment, emergency)), termsOf(steps)))
+    throw refusal("The members report something else by now. Run the command again.");
+  const advice = `An annotation that was set stays, and members may still act on it. See: ${hint("status", call, deployment)}`;
+  await adviseOnInterrupt(advice, () =>
+    runStep(emergency.title, (log) => carryOut(withLog(context, log), deployment, steps)),
+  ).catch((cause: unknown) => {
+    throw new CliError(`${messageOf(cause)}\n${advice}`, { cause });
+  });
+  output.result(
+    { ...report, kept },
+    () => [`Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`, ...slots].join("\n"),
+  );
+}
+
+async function check(call: CommandContext, deployment: SystemDeployment, emergency: Emergency): Promise<Step[]> {
+  const { shard, member, force } = call.options;
+  const range = { min: 0, max: (deployment.system.shards?.maxShards ?? 1) - 1, otherwise: 0 };
+  const survey = await surveyOf(deployment);
+  const steps = emergency.plan(survey, shard === undefined ? undefined : numberOption("--shard", shard, range));
+  const answers = `${survey.members.filter(({ hasAnswered }) => hasAnswered).length} of ${survey.members.length} have answered.`;
+  if (steps.length === 0) throw refusal(`${emergency.nothingToDo} ${answers} See: ${hint("status", call, deployment)}`);
+  const silent = steps.flatMap((step) => step.silent).filter((name) => name !== member);
+  if (silent.length === 0 || force === true) return steps;
+  throw refusal(
+    `No answer from ${silent.join(", ")}, which may hold data that the others lack. Wait, or to give that up too, add --force`,
+  );
+}
+
+async function keep({ home }: CommandContext, context: BackupContext, steps: readonly Step[]): Promise<Kept> {
+  const { kube, namespace } = context;
+  const pods = await Promise.all(membersIn(steps).map((name) => kube.get(resources.pods, name, { namespace })));
+  const objects = await Promise.all(steps.map((step) => objectOf(context, step)));
+  const folder = await createKeptFolder(home, `volumes-${namespace}`);
+  const kept = await runStep("Copy the volumes", (log) => takeSafetyCopy(withLog(context, log), folder, pods, objects));
+  writeErr(`${kept.text}\n`);
+  return kept;
+}
+
+async function carryOut(context: BackupContext, deployment: SystemDeployment, steps: readonly Step[]): Promise<void> {
+  for (const step of steps) {
+    await annotate(context, step);
+    if (step.needsRestart) await restart(context, step);
+  }
+  await untilServing(context, deployment, membersIn(steps));
+}
+
+const membersIn = (steps: readonly Step[]): string[] => steps.flatMap(({ members }) => members);
+
+/** The findings have positions, which may move. */
+const termsOf = (steps: readonly Step[]) => steps.map(({ findings: _, ...terms }) => terms);
+
+const hint = (command: string, call: CommandContext, deployment: SystemDeployment): string =>
+  `coracle ${command} ${quoted(deployment.system.name)}${targetFlags(refOf(call, deployment))}`;
+
+/** Only a restore gives lost slots an owner, after a census of all shards. It finds those of every emptied shard. */
+function slotLines(call: CommandContext, deployment: SystemDeployment, steps: readonly Step[]): string[] {
+  const [shard] = steps.flatMap(({ emptiedShard }) => emptiedShard ?? []);
+  if (shard === undefined) return [];
+  return [
+    "A shard that begins empty does not get its slots back. If coracle status then shows slots unavailable, serve them without keys:",
+    `  ${hint("backup", call, deployment)} --allow-missing-slots --out other-shards`,
+    `  ${hint("restore", call, deployment)} --shard ${shard} --from other-shards/*-incomplete --force`,
+  ];
+}
+
+function stepLines({ kind, name, annotations, findings, silent, needsRestart }: Step): string[] {
+  const words = Object.entries(annotations).map(([key, value]) => (value === null ? `${key}-` : `${key}=${value}`));
+  return [
+    ...findings,
+    ...silent.map(
+      (member) => `${member}: no answer. Its disk is neither checked nor copied, and what only it holds is given up`,
+    ),
+    `The plan: annotate ${kind}/${name} with ${words.join(" ")}${needsRestart ? ", and restart its members, empty" : ""}.`,
+  ];
+}

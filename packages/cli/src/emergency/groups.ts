@@ -1,0 +1,64 @@
+/** Finds the members that share a Lease, and what the Lease says about them. Pure. */
+import { isObjectName } from "@coracle/base/quote";
+import type { Annotations, Member, Survey } from "./types.ts";
+
+const IN_SYNC = "coracle.dev/in-sync";
+const WRITTEN_OFF = `${IN_SYNC}-without`;
+
+export interface Group {
+  readonly lease: string;
+  /** Undefined if the Lease does not exist. */
+  readonly annotations: Annotations | undefined;
+  readonly answering: readonly Member[];
+  readonly silent: readonly string[];
+  readonly ready: readonly string[];
+}
+
+export const namesOf = (members: readonly Member[]): string[] => members.map(({ name }) => name);
+
+export const leaseOfShard = (first: string, shard = 0): string => (shard === 0 ? first : `${first}-${shard}`);
+
+/** Undefined if the record is missing or malformed. `id` changes with the data, the primary and the members. */
+export function inSyncIn(annotations: Annotations = {}): { id: string; members: readonly string[] } | undefined {
+  try {
+    const { dataId, epoch, version, members } = JSON.parse(annotations[IN_SYNC] ?? "");
+    return { id: `${dataId}/${epoch}/${version}`, members: members.filter(isObjectName) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The groups of these members, each once. */
+export function groupsOf(survey: Survey, members: readonly Member[]): Group[] {
+  const oneOfEach = new Map(members.map((member) => [`${member.container} ${member.shard ?? 0}`, member]));
+  return [...oneOfEach.values()].flatMap((member) => groupOf(survey, member) ?? []);
+}
+
+/** Undefined for a member that has no part in the Lease, such as a signer. */
+function groupOf(
+  { members, lease: first, leases }: Survey,
+  { container, shard = 0, witness }: Member,
+): Group | undefined {
+  if (first === undefined) return undefined;
+  const lease = leaseOfShard(first, shard);
+  const inSyncOf = (name: string) => inSyncIn(leases.get(name))?.members ?? [];
+  const inSync = inSyncOf(lease);
+  const elsewhere = [...leases.keys()].filter((name) => name !== lease).flatMap(inSyncOf);
+  // A silent pod whose shard is unknown may be of any.
+  const isInShard = (each: Member): boolean =>
+    each.shard === undefined && !each.hasAnswered ? !elsewhere.includes(each.name) : (each.shard ?? 0) === shard;
+  const peers = members.filter((each) => each.container === container && isInShard(each));
+  const isOthers = members.some((each) => inSync.includes(each.name) && each.container !== container);
+  if (isOthers || (witness?.lease ?? lease) !== lease) return undefined;
+  const answering = peers.filter(({ hasAnswered }) => hasAnswered);
+  const silent = [...new Set([...namesOf(peers), ...inSync])].filter((name) => !namesOf(answering).includes(name));
+  const ready = namesOf(peers.filter(({ isReady }) => isReady));
+  return { lease, annotations: leases.get(lease), answering, silent, ready };
+}
+
+/** Adds the silent members to those that are given up. The others would wait for them. */
+export function withoutSilent({ silent, annotations }: Group, changes: Readonly<Record<string, string | null>>) {
+  if (silent.length === 0) return changes;
+  const before = { ...annotations, ...changes }[WRITTEN_OFF]?.split(",").filter(isObjectName) ?? [];
+  return { ...changes, [WRITTEN_OFF]: [...new Set([...before, ...silent])].join() };
+}

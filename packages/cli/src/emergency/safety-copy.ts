@@ -1,0 +1,84 @@
+/** Members that serve nobody give no backup. So their files are copied as they are, with `tar`, as `kubectl cp` does. */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { type BackupContext, copyOutput, formatBytes, readOutput } from "@coracle/backup";
+import { messageOf } from "@coracle/base";
+import { freeBytesOn } from "@coracle/base/disk";
+import { replaceFile, syncPath } from "@coracle/base/files";
+import { oneLine } from "@coracle/base/quote";
+import { type KubeObject, mainContainerName, nameOf } from "@coracle/kube";
+import type { Pod } from "kubernetes-types/core/v1.js";
+import { CliError } from "../errors.ts";
+import type { Kept } from "../losses/keep.ts";
+
+interface Volume {
+  /** Of its pod. */
+  readonly name: string;
+  readonly container: string;
+  readonly claim: string;
+  readonly path: string;
+}
+
+/** Only root may read it. */
+const LOST_AND_FOUND = "./lost+found";
+const CHANGED = /^(tar: .*: (file changed as we read it|File removed before we read it|File shrank .*)\n)+$/;
+
+const volumesOf = (pod: Pod): Volume[] =>
+  (pod.spec?.volumes ?? []).flatMap(({ name: volume, persistentVolumeClaim }) => {
+    const mounts = (pod.spec?.containers ?? []).flatMap(({ name: container, volumeMounts = [] }) =>
+      volumeMounts.filter(({ name }) => name === volume).map(({ mountPath: path }) => ({ container, path })),
+    );
+    const mount = mounts.find(({ container }) => container === mainContainerName(pod)) ?? mounts[0];
+    return persistentVolumeClaim && mount
+      ? { name: nameOf(pod), claim: persistentVolumeClaim.claimName, ...mount }
+      : [];
+  });
+
+/** Fills the new `folder`. If that fails, removes it and rejects with CliError. */
+export async function takeSafetyCopy(
+  context: BackupContext,
+  folder: string,
+  pods: readonly Pod[],
+  objects: readonly KubeObject[],
+): Promise<Kept> {
+  const volumes = pods.flatMap(volumesOf);
+  const lines = [
+    `${folder} has ${volumes.length} volumes as tar files, with any keys on them, and the former annotations in objects.json.`,
+  ];
+  try {
+    await requireRoom(context, folder, volumes);
+    for (const volume of volumes)
+      if ((await copy(context, folder, volume)) === "changed")
+        lines.push(`Files of ${volume.claim} changed while they were read, so that copy may not open.`);
+    await replaceFile(join(folder, "objects.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
+    return { kind: "volumes", folder, text: lines.join("\n") };
+  } catch (cause) {
+    await rm(folder, { recursive: true, force: true });
+    const advice = "Nothing was changed. Try again, or take volume snapshots and add --no-backup";
+    throw new CliError(`The volumes could not be copied: ${oneLine(messageOf(cause))}\n${advice}`, { cause });
+  }
+}
+
+async function requireRoom(context: BackupContext, folder: string, volumes: readonly Volume[]): Promise<void> {
+  let neededBytes = 0;
+  for (const volume of volumes) {
+    // Its exit code tells nothing, since it can't read lost+found.
+    const { stdout, stderr } = await readOutput(context, volume, ["du", "-sk", volume.path]);
+    if (!/^\d+\s/.test(stdout)) throw new CliError(`${volume.name} names no size: ${stderr}`);
+    neededBytes += Number.parseInt(stdout, 10) * 1024;
+  }
+  const freeBytes = await freeBytesOn(folder);
+  const sizes = `${formatBytes(neededBytes)} to copy, and ${formatBytes(freeBytes)} free on this machine`;
+  if (neededBytes > freeBytes) throw new CliError(sizes);
+  context.log(sizes);
+}
+
+async function copy(context: BackupContext, folder: string, volume: Volume): Promise<"whole" | "changed"> {
+  const file = join(folder, `${volume.claim}.tar`);
+  const command = ["tar", "-cSf", "-", "-C", volume.path, "--exclude", LOST_AND_FOUND, "."];
+  const { code, stderr } = await copyOutput(context, volume, command, file);
+  const hasChanged = code === 1 && CHANGED.test(stderr.replace(/.*socket ignored\n/g, ""));
+  if (code !== 0 && !hasChanged) throw new CliError(`tar ended with ${code} in ${volume.name}: ${stderr}`);
+  await syncPath(file);
+  return hasChanged ? "changed" : "whole";
+}

@@ -1,0 +1,38 @@
+/** Asks the cluster and every member for what a plan needs. */
+import { ifFound, isPodReady, mainContainerName, nameOf, resources } from "@coracle/kube";
+import { shardOfPod } from "@coracle/kube/shards";
+import { dataPodsOf } from "../data-pods.ts";
+import { leasesOf, namespaceOf, podsOf, type SystemDeployment } from "../deployment.ts";
+import { dataStatusOf } from "../integrity/status.ts";
+import { witnessesOf } from "../witness.ts";
+import { leaseOfShard } from "./groups.ts";
+import type { Annotations, Member, Survey } from "./types.ts";
+
+export async function surveyOf(deployment: SystemDeployment): Promise<Survey> {
+  const { kube, system, installation } = deployment;
+  const pods = dataPodsOf(system.integrity, await podsOf(deployment));
+  const [reports, witnesses] = await Promise.all([dataStatusOf(kube, pods), witnessesOf(kube, pods)]);
+  const members = pods.map(({ pod }, n): Member => {
+    const witness = witnesses.find(({ member }) => member === nameOf(pod));
+    const { repairs, problem, election } = reports[n] ?? {};
+    return {
+      name: nameOf(pod),
+      container: mainContainerName(pod),
+      shard: witness?.shard ?? shardOfPod(pod),
+      isReady: isPodReady(pod),
+      hasAnswered: repairs !== undefined,
+      problem: problem?.problem,
+      election,
+      witness,
+    };
+  });
+  const [lease] = leasesOf(deployment);
+  const leases = new Map<string, Annotations>();
+  for (const name of new Set(lease === undefined ? [] : members.map(({ shard }) => leaseOfShard(lease, shard)))) {
+    const found = await kube.get(resources.leases, name, { namespace: namespaceOf(deployment) }).catch(ifFound);
+    if (found) leases.set(name, found.metadata?.annotations ?? {});
+  }
+  const variables = pods.flatMap(({ pod }) => pod.spec?.containers ?? []).flatMap(({ env = [] }) => env);
+  const configMap = variables.find(({ name }) => name === "WITNESS")?.value ?? `${installation}-witness`;
+  return { members, configMap, lease, leases };
+}

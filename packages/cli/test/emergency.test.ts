@@ -1,0 +1,92 @@
+import { existsSync, mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { annotate } from "../src/emergency/carry-out.ts";
+import { planLoss, planSkip, planWriteOff } from "../src/emergency/plan.ts";
+import { takeSafetyCopy } from "../src/emergency/safety-copy.ts";
+
+const record = (members, epoch = 1) => ({
+  "coracle.dev/in-sync": JSON.stringify({ dataId: "d", epoch, version: 1, members }),
+});
+const surveyOf = (...members) => ({
+  members: members.map((each, n) => ({
+    name: `m-${n}`,
+    container: "server",
+    isReady: false,
+    hasAnswered: true,
+    ...each,
+  })),
+  configMap: "witness",
+  lease: "l",
+  leases: new Map([
+    ["l", record(["m-0", "m-1"])],
+    ["l-1", record(["m-2"])],
+  ]),
+});
+const silent = { hasAnswered: false };
+const stuck = (entry, shard = 0) => ({ shard, problem: `entry ${entry} can't be applied: skip it` });
+const lacking = (object) => ({ witness: { ...object, missing: [{ record: "store", reason: "", consent: "a=1 b-" }] } });
+
+test("a pod can't choose the object that is annotated", () => {
+  for (const object of [{ configMap: "other" }, { lease: "other" }, { lease: "l-1" }])
+    expect(() => planLoss(surveyOf(lacking(object)))).toThrow("not its witness");
+});
+
+test("starting members and voters without a pod count as silent", () => {
+  const election = { voters: [{ id: "9", name: "m-9" }] };
+  expect(planLoss(surveyOf({ ...lacking({ configMap: "witness" }), election }, {}))).toMatchObject([
+    { annotations: { a: "1", b: null }, members: ["m-0"], silent: ["m-1", "m-9"] },
+  ]);
+});
+
+test("a silent pod counts for a shard unless it is known to be of another", () => {
+  const [step] = planLoss(surveyOf(lacking({ lease: "l" }), silent, silent, silent, { ...silent, shard: 1 }));
+  expect(step.annotations["coracle.dev/in-sync-without"]).toBe("m-1,m-3");
+});
+
+test("nothing is given up beside a ready member, even one that does not answer", () => {
+  const survey = surveyOf({ ...lacking({ lease: "l" }), ...stuck("1:5") }, { ...silent, isReady: true });
+  for (const plan of [planLoss, planSkip, () => planWriteOff(survey, "m-1")])
+    expect(() => plan(survey)).toThrow("m-1 is ready");
+});
+
+test("only a silent member of the Lease's group is written off", () => {
+  const survey = surveyOf({}, silent, { container: "signer" }, { ...silent, container: "signer" });
+  expect(planWriteOff(survey, "m-1")).toMatchObject([{ members: ["m-0"], silent: ["m-1"] }]);
+  expect(() => planWriteOff(survey, "m-0")).toThrow("answers, so");
+  expect(() => planWriteOff(survey, "m-3")).toThrow("shares a Lease");
+});
+
+test("one entry of one shard is skipped", () => {
+  const survey = surveyOf(stuck("1:5"), stuck("1:6"), stuck("2:7", 1));
+  expect(() => planSkip(survey)).toThrow("several shards");
+  expect(() => planSkip(survey, undefined, 0)).toThrow("different entries");
+  expect(() => planSkip(survey, "2:8", 1)).toThrow("at entry 2:7, not 2:8");
+  expect(planSkip(survey, "2:7", 1)).toMatchObject([{ name: "l-1", annotations: { "coracle.dev/skip-entry": "2:7" } }]);
+});
+
+test("a Lease that has got a primary since the check is left alone", async () => {
+  const [step] = planWriteOff(surveyOf({}, silent), "m-1");
+  const kube = { get: async () => ({ metadata: { annotations: record(["m-1"], 2) } }), patch: vi.fn() };
+  await expect(annotate({ kube }, step)).rejects.toThrow("has changed");
+  expect(kube.patch).not.toHaveBeenCalled();
+});
+
+test.each([
+  [2 ** 42, 0, "free on this machine"],
+  [1, 137, "tar ended with 137"],
+  [1, 1, "tar ended with 1 "],
+])("a copy of %d KiB whose tar ends with %d is refused and removed", async (size, code, message) => {
+  const folder = mkdtempSync(join(tmpdir(), "copy-"));
+  const pipe = async (_pod, _command, { output }) => {
+    output.write(`${size}\t/data\n`);
+    return { code, stderr: "" };
+  };
+  const spec = {
+    volumes: [{ name: "v", persistentVolumeClaim: { claimName: "c" } }],
+    containers: [{ volumeMounts: [{ name: "v" }] }],
+  };
+  await expect(takeSafetyCopy({ pipe, log() {} }, folder, [{ spec }], [])).rejects.toThrow(message);
+  expect(existsSync(folder)).toBe(false);
+});
