@@ -97,9 +97,11 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   ).catch((cause: unknown) => {
     throw new CliError(`${messageOf(cause)}\n${advice}`, { cause });
   });
-  output.result(
-    { ...report, kept },
-    () => [`Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`, ...slots].join("\n"),
+  output.result({ ...report, kept }, () =>
+    [
+      `Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`,
+      ...slots,
+    ].join("\n"),
   );
 }
 

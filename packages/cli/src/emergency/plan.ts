@@ -26,7 +26,8 @@ export function planLoss(survey: Survey, shard?: number): Step[] {
     );
     const [group] = groupsOf({ ...survey, members }, waiting);
     const emptiedShard = needsRestart && members.some((each) => each.shard) ? consent.shard : undefined;
-    if (kind === "lease" && group?.lease === name) return { ...leaseStep(group, annotations, findings), needsRestart, emptiedShard };
+    if (kind === "lease" && group?.lease === name)
+      return { ...leaseStep(group, annotations, findings), needsRestart, emptiedShard };
     if (kind === "lease" || name !== survey.configMap)
       throw refusal(`${consent.members[0]} names ${kind}/${name}, which is not its witness in this installation.`);
     return {
