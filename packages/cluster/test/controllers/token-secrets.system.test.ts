@@ -21,3 +21,9 @@ it("fills a Secret with its service account's token, and deletes it with the acc
   await world.settle();
   expect(world.registry.get("secrets", "default", "robot")).toBeUndefined();
 });
+
+it("keeps the namespace that a restored Secret names", async () => {
+  const world = await worldWith(account, { ...secret, data: { namespace: btoa("original") } });
+  const { data } = world.object("secrets", "default", "robot");
+  expect(data).toMatchObject({ token: btoa("token of robot"), namespace: btoa("original") });
+});

@@ -25,7 +25,9 @@ export function tokenSecretController({ registry, caPem, issueToken }: Controlle
       const { token } = await issueToken({ namespace, serviceAccount, expirationSeconds: LIFETIME_SECONDS });
       await registry.modify("secrets", namespace, name, (draft) => {
         draft.metadata = { ...draft.metadata, annotations: { ...draft.metadata?.annotations, [UID]: uid } };
-        draft.data = { ...draft.data, token: base64(token), "ca.crt": base64(caPem), namespace: base64(namespace) };
+        // As in Kubernetes, a Secret that is restored into another namespace goes on naming the original's.
+        const named = draft.data?.namespace || base64(namespace);
+        draft.data = { ...draft.data, token: base64(token), "ca.crt": base64(caPem), namespace: named };
       });
     }
     return undefined;
