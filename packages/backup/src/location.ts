@@ -3,12 +3,13 @@ import { createHash } from "node:crypto";
 import { hostname } from "node:os";
 import { defined } from "@coracle/base";
 import { INSTALLATION_VARIABLE } from "@coracle/kube";
-import { compareWithWitness } from "@coracle/pod";
 import type { BackupSystem } from "./source.ts";
 
 export interface Location {
   /** A fingerprint of the cluster's CA. The manifests of 0.2.0 supply neither this nor the namespace. */
   readonly cluster?: string;
+  /** If the CA's file has several certificates: a fingerprint of each, with spaces between them. Since 0.4.0. */
+  readonly certificates?: string;
   readonly namespace?: string;
   readonly installation?: string;
   /** Outside Kubernetes: the agent's machine, and where it finds the members. */
@@ -22,8 +23,10 @@ export const fingerprintOf = (value: string | Uint8Array): string =>
 
 export function locationOf(system: Pick<BackupSystem, "name" | "address">, env: NodeJS.ProcessEnv): Location {
   if (!env.KUBERNETES_SERVICE_HOST) return defined({ host: hostname(), address: system.address?.() });
+  const certificates = env.CLUSTER_CA?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   return defined({
     cluster: env.CLUSTER_CA ? fingerprintOf(env.CLUSTER_CA.trim()) : undefined,
+    certificates: certificates.length > 1 ? certificates.map(fingerprintOf).join(" ") : undefined,
     namespace: env.POD_NAMESPACE || env.NAMESPACE || undefined,
     installation: env[INSTALLATION_VARIABLE] || system.name,
   });
@@ -32,13 +35,18 @@ export function locationOf(system: Pick<BackupSystem, "name" | "address">, env: 
 /** Whether the two are known to differ. What only one of them says proves nothing. */
 export function isElsewhere(a: Location | undefined, b: Location | undefined): boolean {
   if (!a || !b) return false;
-  const known = (["cluster", "namespace"] as const).filter((field) => a[field] && b[field]);
-  const stateAt = (at: Location) => ({
-    store: "store",
-    position: 0,
-    location: JSON.stringify([at.host, at.address, at.installation, ...known.map((field) => at[field])]),
-  });
-  return compareWithWitness(stateAt(a), stateAt(b)).kind === "copy";
+  if (a.cluster && b.cluster && !isSameCluster(a, b)) return true;
+  if (a.namespace && b.namespace && a.namespace !== b.namespace) return true;
+  return a.host !== b.host || a.address !== b.address || a.installation !== b.installation;
+}
+
+/**
+ * The bundle changes while the cluster stays: a rotation adds a CA and later removes one, and OpenShift adds that of its
+ * ingress. So one common certificate is enough. For a bundle of one, `cluster` is that certificate's fingerprint.
+ */
+function isSameCluster(a: Location, b: Location): boolean {
+  const fingerprintsOf = ({ cluster, certificates }: Location) => [cluster, ...(certificates?.split(" ") ?? [])];
+  return fingerprintsOf(a).some((each) => fingerprintsOf(b).includes(each));
 }
 
 /** Whether the two are known to be the same. */
