@@ -137,6 +137,11 @@ export interface RaftOptions {
    */
   readonly ignoreDamage?: boolean | undefined;
   /**
+   * Asked at each tick after a start. While it returns true, `timing.startWaitMs` does not end the wait for silent voters.
+   * For volumes that may be snapshots of different moments. Since 0.4.0.
+   */
+  readonly waitsForAllVoters?: (() => boolean) | undefined;
+  /**
    * Entries to apply without their command, named as in the error of a state machine that failed on them. Give all
    * members the same list. Each records what it has skipped, and needs the option no longer.
    */
@@ -191,6 +196,7 @@ export interface Settings {
   readonly onRequest: NonNullable<RaftOptions["onRequest"]>;
   readonly selfRepair: boolean;
   readonly ignoreDamage: boolean;
+  readonly waitsForAllVoters: () => boolean;
   readonly skipEntries: readonly string[];
   readonly timing: Required<RaftTiming>;
   readonly limits: RaftLimits;
@@ -221,6 +227,7 @@ export function resolveSettings(options: RaftOptions): Settings {
     onRequest: options.onRequest ?? ((_, method) => Promise.reject(invalid(`there is no method "${method}"`))),
     selfRepair: options.selfRepair ?? false,
     ignoreDamage: options.ignoreDamage ?? false,
+    waitsForAllVoters: options.waitsForAllVoters ?? (() => false),
     skipEntries: (options.skipEntries ?? []).map(checkedEntryName),
     timing: resolveTiming(options.timing),
     limits: resolveNumbers(DEFAULT_LIMITS, options.limits, "limits"),

@@ -105,6 +105,10 @@ export interface RaftStatus {
   readonly snapshotIndex: number;
   /** Whether this member has yet to catch up with a leader after its start. It should not count as ready meanwhile. */
   readonly isRecovering?: boolean;
+  /** Whether a leader has confirmed its log since its start, and none has contradicted it. Since 0.4.0. */
+  readonly isConfirmed?: boolean;
+  /** The names of the voters that it waits for after its start, since their logs may be longer. Since 0.4.0. */
+  readonly awaitedVoters?: readonly string[];
   /** What this member has skipped because of `skipEntries`. */
   readonly skippedEntries?: readonly string[];
   /** The members whose disk or link is much slower than the others', as this one sees it. Since 0.3.0. */

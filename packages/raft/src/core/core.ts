@@ -37,7 +37,7 @@ import {
   send,
 } from "./node.ts";
 import { onRead } from "./reads.ts";
-import { isWithdrawn } from "./recovery.ts";
+import { isConfirmedByLeader, isWithdrawn } from "./recovery.ts";
 import { onAppendReject, onPeerUp, onSnapshotSent } from "./replication.ts";
 import { isSlow, trackStall } from "./stall.ts";
 import { becomeFollower, resetTimer } from "./step-down.ts";
@@ -80,6 +80,7 @@ export class Core {
       recovery: recovers ? newRecovery(loss, log.last) : undefined,
       abstainsThrough: 0,
       hasAcknowledged: false,
+      wasConfirmed: false,
       hasDiverged,
       repairTurn: undefined,
     };
@@ -95,6 +96,7 @@ export class Core {
     INPUT_HANDLERS[input.type](step, input as never);
     if (node.recovery) advanceRecovery(step, node.recovery);
     if (node.recovery && node.leader !== undefined && node.leader !== leader) step.out.surveys.push(node.leader);
+    node.wasConfirmed ||= isConfirmedByLeader(node);
     persist(step);
     step.out.isChanged =
       this.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
@@ -175,13 +177,13 @@ type Handlers<U extends { readonly type: string }, A extends unknown[]> = {
 };
 
 const INPUT_HANDLERS: Handlers<Input, []> = {
-  tick: (step, { progress, verdicts, isStarved = false }) => {
+  tick: (step, { progress, verdicts, isStarved = false, waitsForAll = false }) => {
     step.node.isStarved = isStarved;
     if (verdicts) step.node.verdicts = verdicts;
     step.node.ticks++;
     // At the first tick, these are the entries that were known to be committed before the start.
     releaseCommitted(step);
-    if (step.node.recovery) tickRecovery(step, step.node.recovery);
+    if (step.node.recovery) tickRecovery(step, step.node.recovery, waitsForAll);
     if (isWithdrawn(step.node)) return;
     trackStall(step, progress ?? { applied: step.node.applyRequested, steps: 0 });
     if (step.node.leading) tickLeader(step, step.node.leading);

@@ -85,6 +85,8 @@ export interface Node {
   abstainsThrough: number;
   /** Whether it has acknowledged entries since the start. */
   hasAcknowledged: boolean;
+  /** Whether, since the start, it has caught up with a leader that has committed its whole log. */
+  wasConfirmed: boolean;
   /** Whether a leader has contradicted a committed entry. Only an operator can say which history counts. */
   hasDiverged: boolean;
   /** The member that this one, as a leader, lets repair itself, and until which tick. */
@@ -102,6 +104,8 @@ export interface Recovery {
   /** The end of the leader's log at its first report. A member that holds it has caught up. */
   target: Position | undefined;
   leaderlessTicks: number;
+  /** While set, the wait for silent voters does not end. */
+  waitsForAllVoters: boolean;
 }
 
 /** Detects a disk or state machine that hangs (`stall.ts`). */

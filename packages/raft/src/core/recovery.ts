@@ -11,6 +11,7 @@
  * 3. If it knows of a loss, it neither votes nor campaigns until it has caught up with a leader.
  *
  * Without a known loss, 1 and 2 end after `startWaitTicks`. Otherwise two of three members could not start alone.
+ * If all volumes may be old, no majority knows what the newest holds. The application then sets `waitsForAllVoters`.
  */
 import { hasQuorum, isVoter, votersOf } from "./membership.ts";
 import type { Node, Recovery } from "./node.ts";
@@ -42,7 +43,7 @@ export function isOneOfTwo(node: Node, recovery: Recovery): boolean {
 }
 
 function isWaitOver(node: Node, recovery: Recovery): boolean {
-  if (node.ticks >= node.config.startWaitTicks) return true;
+  if (!recovery.waitsForAllVoters && node.ticks >= node.config.startWaitTicks) return true;
   const voters = votersOf(newestMembership(node, recovery));
   return voters.length > 0 && voters.every((id) => id === node.config.id || recovery.reports.has(id));
 }
@@ -68,20 +69,32 @@ export function maySupport(node: Node, last: Position): boolean {
 
 export const mayLead = (node: Node): boolean => !node.recovery?.loss && maySupport(node, lastPosition(node));
 
+/** The names of the voters that this member waits for: those that are silent, or else those whose logs are ahead. */
+export function awaitedVoters(node: Node, recovery: Recovery): readonly string[] {
+  const last = lastPosition(node);
+  const isAwaited = isWaitOver(node, recovery)
+    ? (id: string) => isBefore(last, recovery.logEnds.get(id) ?? last)
+    : (id: string) => !recovery.reports.has(id);
+  return newestMembership(node, recovery)
+    .members.filter(({ id, isLearner }) => !isLearner && id !== node.config.id && isAwaited(id))
+    .map(({ name }) => name);
+}
+
 /** Why this member's recovery stands in the way of an election, for an operator. Undefined if it does not. */
 export function whyNoElection(node: Node): string | undefined {
-  const { recovery, config } = node;
+  const { recovery } = node;
   if (!recovery) return undefined;
   if (recovery.loss) return "it has lost data, and can only copy from a leader that a majority of intact voters elects";
-  const voters = newestMembership(node, recovery).members.filter(({ isLearner }) => !isLearner);
-  const namesOf = (matches: (id: string) => boolean): string =>
-    voters.flatMap(({ id, name }) => (id !== config.id && matches(id) ? name : [])).join(", ");
-  const silent = namesOf((id) => !recovery.reports.has(id));
-  if (silent && !isWaitOver(node, recovery))
-    return `since its start it waits for an answer of ${silent}, whose log may be longer`;
-  const ahead = namesOf((id) => isBefore(lastPosition(node), recovery.logEnds.get(id) ?? lastPosition(node)));
-  return ahead ? `its log is behind that of ${ahead}` : undefined;
+  const names = awaitedVoters(node, recovery).join(", ");
+  if (!names) return undefined;
+  return isWaitOver(node, recovery)
+    ? `its log is behind that of ${names}`
+    : `since its start it waits for an answer of ${names}, whose log may be longer`;
 }
+
+/** A committed entry of the leader's term shows that the logs agree, and that a majority has what the leader began with. */
+export const isConfirmedByLeader = ({ recovery, leader, log, commit, term }: Node): boolean =>
+  !recovery && leader !== undefined && log.termAt(commit) === term;
 
 /** A member that waits for its repair, or whose history differs from the leader's, ignores Raft's messages. */
 export const isWithdrawn = (node: Node): boolean => node.hasDiverged || node.recovery?.loss === "damaged";

@@ -18,6 +18,7 @@ export const newRecovery = (loss: Loss | undefined, lastAtStart: number): Recove
   logEnds: new Map(),
   target: undefined,
   leaderlessTicks: 0,
+  waitsForAllVoters: false,
 });
 
 /** Asks a member that has connected or written. This member's log may not name it. */
@@ -27,9 +28,10 @@ export function surveyContact({ node: { recovery }, out }: Step, id: string): vo
   out.surveys.push(id);
 }
 
-export function tickRecovery({ node, out }: Step, recovery: Recovery): void {
+export function tickRecovery({ node, out }: Step, recovery: Recovery, waitsForAllVoters: boolean): void {
   const { id, heartbeatTicks } = node.config;
-  if (node.leader === undefined) recovery.leaderlessTicks++;
+  recovery.waitsForAllVoters = waitsForAllVoters;
+  if (node.leader === undefined && !waitsForAllVoters) recovery.leaderlessTicks++;
   if (node.ticks % heartbeatTicks !== 0) return;
   const members = newestMembership(node, recovery).members.map((member) => member.id);
   for (const peer of new Set([...members, ...recovery.contacts])) if (peer !== id) out.surveys.push(peer);

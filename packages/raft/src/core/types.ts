@@ -133,6 +133,7 @@ export type Input =
       readonly progress?: ApplyProgress;
       readonly verdicts?: Verdicts | undefined;
       readonly isStarved?: boolean;
+      readonly waitsForAll?: boolean | undefined;
     }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   /** Appends the commands together. Answered by `accepted`, or `refused` (also if `term` is given and outdated). */

@@ -280,6 +280,7 @@ export class RaftDriver implements RaftMember {
       progress: this.#applier.progress,
       verdicts: this.#latency.verdicts,
       isStarved: cpuPressure.isStarved,
+      waitsForAll: this.#core.state.recovery && this.#settings.waitsForAllVoters(),
     });
     this.integrity.markCommitted();
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
