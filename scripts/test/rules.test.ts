@@ -42,6 +42,7 @@ const pureParts = [
   "packages/base/src/slow-members/monitor.ts",
   "packages/lease-log/src/core/",
   "packages/pod/src/election/decide.ts",
+  ...["compare", "member", "record", "update"].map((name) => `packages/pod/src/witness/${name}.ts`),
   "packages/raft/src/core/",
   "packages/bft/src/core/",
   "packages/rollout-guard/src/core/",

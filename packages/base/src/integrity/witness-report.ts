@@ -10,6 +10,8 @@ export interface MissingData {
   readonly isOnlyCopy: boolean;
   /** The arguments of `kubectl annotate` for the witness that accept the loss. Undefined if no loss is known. */
   readonly consent?: string | undefined;
+  /** The pods that a restored copy waits for, since their volumes may be newer. Since 0.4.0. */
+  readonly awaits?: readonly string[] | undefined;
   /** The consent works only once the members have restarted. */
   readonly needsRestart?: boolean | undefined;
 }
@@ -51,7 +53,7 @@ export function parseWitnessReport(answer: unknown): WitnessReport | undefined {
 }
 
 function parseMissing(
-  { record, reason, isOnlyCopy, consent, needsRestart }: MissingData,
+  { record, reason, isOnlyCopy, consent, awaits, needsRestart }: MissingData,
   isNamed: boolean,
 ): MissingData {
   const isUsable = consent === undefined || (isNamed && isWellFormedConsent(consent));
@@ -60,6 +62,7 @@ function parseMissing(
     reason: isUsable ? phraseOf(reason) : `${phraseOf(reason)}; ${MALFORMED}`,
     isOnlyCopy: isOnlyCopy === true,
     ...(isUsable && { consent }),
+    ...(Array.isArray(awaits) && { awaits: awaits.filter(isNameOrAbsent) }),
     ...(needsRestart === true && { needsRestart }),
   };
 }

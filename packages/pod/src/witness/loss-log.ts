@@ -39,7 +39,7 @@ export class LossLog {
     this.#warnedOf = record;
     if (consent === this.#loggedConsent || !(standsStill || isOnlyCopy)) return;
     this.#loggedConsent = consent;
-    this.#logger.warn(`no peer brings the missing data; look for it before you accept the loss: ${reason}`, {
+    this.#logger.warn(`no peer brings the missing data; look for it before you run "coracle accept-loss": ${reason}`, {
       toAcceptTheLoss: isWellFormedConsent(consent)
         ? `kubectl annotate --overwrite configmap ${this.#configMap} ${consent}`
         : "no command is offered, since the witness is malformed",

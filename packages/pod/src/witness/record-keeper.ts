@@ -1,13 +1,4 @@
-/**
- * Keeps one record of the witness for one member: holds the member back while its disk lacks what the record names,
- * and afterwards records how far it comes.
- *
- * 1. A member that waits makes no progress by itself. So whatever its position gains has come from a peer that serves.
- * 2. A member that has passed the comparison stays open. From then on, lagging behind the record is normal.
- * 3. Only a member that has passed it writes, or one that has an operator's consent.
- * 4. While the API server is away, a disk with data serves after `MAX_WAIT_MS`, and is compared later. An empty one
- *    waits for the API server or for a peer's data, because it would begin a second store.
- */
+/** Keeps one record of the witness for one member: reads and writes what `member.ts` and `update.ts` decide. */
 import { randomBytes } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { replaceFile } from "@coracle/base/files";
@@ -17,129 +8,99 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import { systemClock } from "../clock.ts";
 import { messageOf } from "../errors.ts";
 import { consentAnnotation, isAbsence, type WitnessAccess } from "./access.ts";
+import { checkTransition, checkWrite } from "./invariants.ts";
 import { LossLog } from "./loss-log.ts";
-import {
-  beginHistory,
-  type DiskState,
-  decide,
-  type HistoryOrigin,
-  hasNothing,
-  parseRecord,
-  type WitnessRecord,
-} from "./record.ts";
+import { admit, type Lack, lackOfCopy, type MemberState, observe, waitsForAllVoters } from "./member.ts";
+import { type DiskState, parseRecord, type WitnessRecord } from "./record.ts";
 import type { WitnessedData, WitnessOptions } from "./types.ts";
+import { changeOf, isConsentUnused, isDue, recordAfter, type View } from "./update.ts";
 
-/** How long a disk with data waits for an API server that is away. */
-const MAX_WAIT_MS = 10_000;
-/** How often a member that serves looks at the record. Disks that are old by less than about this are not noticed. */
-const INTERVAL_MS = 10_000;
 const MAX_ATTEMPTS = 3;
 
 type Options = Pick<WitnessOptions, "logger" | "onClosed" | "clock">;
-type Lack = Pick<MissingData, "reason" | "consent">;
 
 export class RecordKeeper {
-  readonly data: WitnessedData;
-  /** Why the last attempt to read or write failed. */
-  problem: string | undefined;
+  readonly #data: WitnessedData;
   readonly #access: WitnessAccess;
   readonly #options: Options;
   readonly #clock: NonNullable<Options["clock"]>;
-  readonly #startedAt: number;
   readonly #lossLog: LossLog;
-  /** `unchecked`: it serves, but has not been compared. */
-  #state: "closed" | "unchecked" | "open" = "closed";
-  /** The last record seen, and the uid of its object. */
-  #known: { readonly record: WitnessRecord | undefined; readonly location: string } | undefined;
-  #isAbsent = false;
-  #syncedAt = Number.NEGATIVE_INFINITY;
-  /** The disk at the last attempt that succeeded or found no witness. */
-  #synced: DiskState | undefined;
-  /** The highest position of this disk that the record may have. */
-  #highest = 0;
-  #seenConsent: string | undefined;
+  #state: MemberState;
   /** The content of the loss file. Null before it was read. */
-  #noted: string | undefined | null = null;
+  #lossText: string | undefined | null = null;
 
   constructor(access: WitnessAccess, data: WitnessedData, options: Options) {
     this.#access = access;
-    this.data = data;
+    this.#data = data;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.#startedAt = this.#clock.now();
     this.#lossLog = new LossLog(options.logger, access.name);
+    this.#state = {
+      phase: "closed",
+      configMap: access.name,
+      mayGoBack: data.mayGoBack === true,
+      startedAtMs: this.#clock.now(),
+      attemptedAtMs: Number.NEGATIVE_INFINITY,
+      highest: 0,
+    };
   }
 
-  /** Undefined once the member may serve. */
+  /** Why the last attempt to read or write failed. */
+  get problem(): string | undefined {
+    return this.#state.problem;
+  }
+
+  /** Undefined while the member may serve. */
   missing(): MissingData | undefined {
-    if (this.#state !== "closed") return undefined;
-    const found = this.#compare(this.data.read());
-    if (found === "open" || found === "unchecked") {
-      this.#state = found;
-      return undefined;
-    }
-    return { record: this.data.record, isOnlyCopy: this.data.isOnlyCopy === true, ...found };
+    const lack = this.#lack();
+    if (!lack) return undefined;
+    const { record, isOnlyCopy = false } = this.#data;
+    return { record, isOnlyCopy, ...lack, consent: lack.consent && `${consentAnnotation(record)}=${lack.consent}` };
+  }
+
+  waitsForAllVoters(): boolean {
+    return waitsForAllVoters(this.#state, this.#data.read(), this.#clock.now());
   }
 
   /** Call this about once a second, and never twice at a time. */
   async tick(): Promise<void> {
-    if (this.#noted === null) await this.#readLossFile();
-    if (this.#isDue()) await this.#attempt(() => this.#sync());
+    if (this.#lossText === null) await this.#readLossFile();
+    if (isDue(this.#state, this.#data.read(), this.#clock.now())) await this.#attempt(false);
     const missing = this.missing();
-    const positions = missing ? [this.data.read()?.position, this.#known?.record?.position] : [];
+    const positions = missing ? [this.#data.read()?.position, this.#state.observed?.record?.position] : [];
     this.#lossLog.update(missing, positions, this.#clock.now());
     await this.#writeLossFile(missing);
   }
 
-  /** Begins no history: the object may by now be that of the next installation. */
   async finish(): Promise<void> {
-    if (this.#state === "open" && this.problem === undefined) await this.#attempt(() => this.#sync(true));
+    if (this.#state.phase === "open" && this.problem === undefined) await this.#attempt(true);
   }
 
-  #compare(disk: DiskState | undefined): "open" | "unchecked" | Lack {
-    if (this.#known) return this.#lackOf(disk, this.#known.record, this.#known.location) ?? "open";
-    if (this.#isAbsent) return "unchecked";
-    const reason = `it has not read the ConfigMap ${this.#access.name} yet`;
-    if (this.problem === undefined) return { reason };
-    const noted = parseRecord(this.#noted ?? undefined);
-    if (noted) return this.#lackOf(disk, noted, noted.location) ?? "unchecked";
-    const hasData = disk !== undefined && !(disk.isEmpty ?? hasNothing(disk));
-    if (hasData && this.#clock.now() - this.#startedAt >= MAX_WAIT_MS) return "unchecked";
-    return { reason: `${reason}, which says whether its disk lacks data: ${this.problem}` };
+  #set(change: Partial<MemberState>, disk?: DiskState): void {
+    const next = { ...this.#state, ...change };
+    checkTransition(this.#state, next, disk);
+    this.#state = next;
   }
 
-  #lackOf(disk: DiskState | undefined, record: WitnessRecord | undefined, location: string): Lack | undefined {
-    if (!record) return undefined;
-    if (!disk) return { reason: "its data is not open yet" };
-    const decision = decide(disk, record, location);
-    if (decision.kind !== "wait") return undefined;
-    if (disk.isCatchingUp) return { reason: `it is still catching up, and must reach position ${record.position}` };
-    return { reason: decision.reason, consent: `${consentAnnotation(this.data.record)}=${record.id}` };
+  #lack(): Lack | undefined {
+    const { phase, observed } = this.#state;
+    // Every client's request asks, so the usual case must not read the disk's state.
+    if (phase !== "closed" && observed?.record?.location === observed?.location) return undefined;
+    const disk = this.#data.read();
+    const ofCopy = lackOfCopy(this.#state, disk);
+    if (ofCopy || phase !== "closed") return ofCopy;
+    const found = admit(this.#state, disk, this.#clock.now());
+    if (typeof found === "object") return found;
+    this.#set({ phase: found }, disk);
+    return undefined;
   }
 
-  /** What must not wait for the interval: the first data, a new wallet, a restore, a step back. */
-  #isDue(): boolean {
-    if (this.#state === "closed" || this.#clock.now() - this.#syncedAt >= INTERVAL_MS) return true;
-    const [disk, before] = [this.data.read(), this.#synced];
-    if (!disk || this.#state !== "open" || this.problem !== undefined) return false;
-    const isFirstData = disk.position > 0 && !this.#known?.record?.position;
-    const isOther = disk.store !== before?.store || String(disk.holds) !== String(before.holds);
-    const decision = this.#known && decide(disk, this.#known.record, this.#known.location);
-    const isRestore = decision?.kind === "begin" && decision.origin === "restore";
-    return isFirstData || isOther || isRestore || this.#hasGoneBack(disk);
-  }
-
-  #hasGoneBack({ position }: DiskState): boolean {
-    return this.data.mayGoBack === true && position < this.#highest;
-  }
-
-  async #attempt(sync: () => Promise<void>): Promise<void> {
-    this.#syncedAt = this.#clock.now();
+  async #attempt(isStopping: boolean): Promise<void> {
+    this.#set({ attemptedAtMs: this.#clock.now() });
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
       try {
-        await sync();
-        this.problem = undefined;
-        return;
+        await this.#sync(isStopping);
+        return this.#set({ problem: undefined });
       } catch (error) {
         if (!isKubeError(error, "conflict")) return this.#onFailure(error);
       }
@@ -153,103 +114,63 @@ export class RecordKeeper {
         configMap: this.#access.name,
         reason,
       });
-    this.problem = reason;
-    this.#isAbsent ||= isAbsence(error);
+    this.#set({ problem: reason, isAbsent: this.#state.isAbsent || isAbsence(error) });
   }
 
-  async #sync(isLast = false): Promise<void> {
+  async #sync(isStopping: boolean): Promise<void> {
     const object = await this.#access.read();
-    const location = object.metadata?.uid ?? "";
-    const found = parseRecord(object.data?.[this.data.record]);
-    const before = this.#known?.record;
-    const disk = this.data.read();
-    // A record that vanishes does not let a member go that knows of a loss.
-    const record = found ?? (this.#state === "closed" ? before : undefined);
-    this.#known = { record, location };
-    if (!disk) return;
-    if (this.#state === "unchecked") this.#checkLate(disk, before);
-    const consent = object.metadata?.annotations?.[consentAnnotation(this.data.record)];
-    const next = await this.#nextRecord(disk, { before, consent, isLast });
-    // Left in place, a consent that nobody has used would accept some later loss.
-    const isUnused = this.#state === "open" && consent !== undefined && consent === this.#seenConsent;
-    this.#seenConsent = consent;
-    if (next || isUnused) await this.#write(object, next, isUnused || next?.id !== record?.id);
-    this.#synced = disk;
-    if (this.#state === "open") this.#highest = disk.position;
+    const [key, disk, previous] = [this.#data.record, this.#data.read(), this.#state.observed];
+    const { state, closedFor } = observe(this.#state, disk, {
+      record: parseRecord(object.data?.[key]),
+      location: object.metadata?.uid ?? "",
+      consent: object.metadata?.annotations?.[consentAnnotation(key)],
+    });
+    this.#set(state, disk);
+    if (closedFor !== undefined) this.#options.onClosed?.(closedFor);
+    if (!disk || !state.observed) return;
+    const view = { state, disk, observed: state.observed, previous, isStopping };
+    const next = await this.#nextRecord(view);
+    if (next || isConsentUnused(view)) await this.#write(object, view, next);
+    this.#set({ synced: disk, ...(this.#state.phase === "open" && { highest: disk.position }) });
   }
 
-  /** A member that only lags reaches, within an interval, the record that it has read before. */
-  #checkLate(disk: DiskState, before: WitnessRecord | undefined): void {
-    const { record, location = "" } = this.#known ?? {};
-    const [now, earlier] = [decide(disk, record, location), before && decide(disk, before, location)];
-    if (now.kind !== "wait" || (earlier && earlier.kind !== "wait")) this.#state = "open";
-    else if (earlier) {
-      this.#state = "closed";
-      this.#options.onClosed?.(now.reason);
-    }
+  async #nextRecord(view: View): Promise<WitnessRecord | undefined> {
+    const change = changeOf(view);
+    if (!change) return undefined;
+    const position = (await this.#data.settle?.(view.disk.position)) ?? view.disk.position;
+    return recordAfter(view, change, { position, id: randomBytes(6).toString("hex"), nowMs: this.#clock.wallMs() });
   }
 
-  /** Undefined if the record stays as it is. */
-  async #nextRecord(
-    disk: DiskState,
-    { before, consent, isLast }: { before: WitnessRecord | undefined; consent: string | undefined; isLast: boolean },
-  ): Promise<WitnessRecord | undefined> {
-    const { record, location = "" } = this.#known ?? {};
-    const settled = async (): Promise<number> => (await this.data.settle?.(disk.position)) ?? disk.position;
-    const begin = async (origin: HistoryOrigin): Promise<WitnessRecord> => {
-      const history = { id: randomBytes(6).toString("hex"), origin, location, nowMs: this.#clock.wallMs() };
-      return beginHistory({ ...disk, position: await settled() }, record, history);
-    };
-    const kept = record?.holds.filter((name) => !disk.released?.includes(name)) ?? [];
-    if (record && this.#state === "open" && kept.length < record.holds.length)
-      return { ...record, holds: [...new Set([...kept, ...(disk.holds ?? [])])] };
-    const decision = decide(disk, record, location);
-    if (decision.kind === "begin" || !record)
-      return isLast ? undefined : begin(decision.kind === "begin" ? decision.origin : "first-start");
-    if (decision.kind === "wait") {
-      if (this.#state === "closed")
-        return consent === record.id && !disk.isCatchingUp ? begin("accepted-loss") : undefined;
-      const goesBack = disk.store === record.store && record.id === before?.id && this.#hasGoneBack(disk);
-      return goesBack ? { ...record, position: await settled() } : undefined;
-    }
-    const { holds = [] } = disk;
-    const holdsMore = holds.some((name) => !record.holds.includes(name));
-    // If the position has moved since the last look, another member keeps it up to date.
-    const isKeptByOther = !isLast && before !== undefined && record.position > before.position;
-    if (!holdsMore && (isKeptByOther || disk.position === record.position)) return undefined;
-    const position = Math.max(record.position, await settled());
-    return holdsMore || position > record.position ? { ...record, position, holds } : undefined;
-  }
-
-  async #write(object: ConfigMap, next: WitnessRecord | undefined, removesConsent: boolean): Promise<void> {
-    const key = this.data.record;
+  async #write(object: ConfigMap, view: View, next: WitnessRecord | undefined): Promise<void> {
+    checkWrite(view, next);
+    const [key, parent] = [this.#data.record, view.observed.record];
     const annotations = { ...object.metadata?.annotations };
-    if (removesConsent) delete annotations[consentAnnotation(key)];
+    if (isConsentUnused(view) || next?.id !== parent?.id) delete annotations[consentAnnotation(key)];
     const data = { ...object.data, ...(next && { [key]: JSON.stringify(next) }) };
     await this.#access.replace({ ...object, metadata: { ...object.metadata, annotations }, data });
     if (!next) return;
-    const parent = this.#known?.record;
     if (parent && parent.id !== next.id)
       this.#options.logger.warn("a new history begins", { record: key, origin: next.origin, parent: parent.id });
-    this.#known = { record: next, location: next.location };
+    this.#set({ observed: { ...view.observed, record: next } });
   }
 
   /** With the note, a member that knows of a loss goes on waiting if it restarts while the API server is away. */
   async #readLossFile(): Promise<void> {
-    const { lossFile } = this.data;
-    this.#noted = lossFile === undefined ? undefined : await readFile(lossFile, "utf8").catch(() => undefined);
+    const { lossFile } = this.#data;
+    this.#lossText = lossFile === undefined ? undefined : await readFile(lossFile, "utf8").catch(() => undefined);
+    this.#set({ noted: parseRecord(this.#lossText) });
   }
 
   async #writeLossFile(missing: MissingData | undefined): Promise<void> {
-    const { lossFile } = this.data;
-    if (lossFile === undefined || (missing && !(missing.consent && this.#known))) return;
-    const text = missing && JSON.stringify(this.#known?.record);
-    if (text === this.#noted) return;
+    const [{ lossFile }, { observed }] = [this.#data, this.#state];
+    if (lossFile === undefined || (missing && !(missing.consent && observed))) return;
+    const text = missing && JSON.stringify(observed?.record);
+    if (text === this.#lossText) return;
     try {
       await (text === undefined ? rm(lossFile, { force: true }) : replaceFile(lossFile, text));
     } catch (error) {
       this.#options.logger.warn("the note of missing data could not be changed", { file: lossFile, error });
     }
-    this.#noted = text;
+    this.#lossText = text;
   }
 }

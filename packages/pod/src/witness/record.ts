@@ -8,6 +8,15 @@ export interface DiskState extends Pick<StoreState, "position" | "holds"> {
   readonly isEmpty?: boolean | undefined;
   /** Whether the member is still replaying its log or copying a peer's. A low position then proves no loss. */
   readonly isCatchingUp?: boolean | undefined;
+  /**
+   * For a store with leaders: whether one has confirmed this member's log since its start, and a majority holds all that
+   * this leader had. While false, the member does not write the witness. Since 0.4.0.
+   */
+  readonly isConfirmed?: boolean | undefined;
+  /** The voters that keep an unconfirmed member from electing a leader. Since 0.4.0. */
+  readonly awaits?: readonly string[] | undefined;
+  /** For a chain: whether its peers may have replaced its last blocks. It then raises no position. Since 0.4.0. */
+  readonly mayBeFork?: boolean | undefined;
   /** What this member has held since its start, and given up on purpose. */
   readonly released?: readonly string[] | undefined;
   /** For a store that gets another id when it is restored: whether a restore has filled this one. */

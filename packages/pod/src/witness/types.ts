@@ -39,6 +39,8 @@ export interface Witness {
   whyClosed(): string | undefined;
   /** Whether it is closed for a loss, and not only until the record is read or it has caught up. Since 0.4.0. */
   hasLostData?(): boolean;
+  /** Whether the volumes may be snapshots of different moments, so that an election needs all voters. Since 0.4.0. */
+  waitsForAllVoters?(): boolean;
   /** Resolves once the member may serve. Rejects when `signal` aborts. */
   untilOpen(signal: AbortSignal): Promise<void>;
   start(): void;

@@ -54,7 +54,8 @@ export function createWitness(options: WitnessOptions): Witness {
 
   return {
     whyClosed,
-    hasLostData: () => missing().some(({ consent }) => consent !== undefined),
+    hasLostData: () => missing().some(({ consent, awaits }) => consent !== undefined && !awaits),
+    waitsForAllVoters: () => keepers.some((keeper) => keeper.waitsForAllVoters()),
     async untilOpen(signal) {
       while (whyClosed() !== undefined) if (!(await pause(POLL_MS, signal))) signal.throwIfAborted();
     },

@@ -212,6 +212,31 @@ test("a copy of the disks and of the ConfigMap runs as a history of its own, unl
   expect(cluster.record).toMatchObject({ origin: "copy", location: "elsewhere", ancestors: [{ location: "here" }] });
 });
 
+test.each([{ isConfirmed: false }, { mayBeFork: true }])("a late member with %o closes nobody", async (doubt) => {
+  const cluster = await clusterAt(at(267));
+  const late = await cluster.start(at(337, doubt));
+  await cluster.pass(30, late);
+  await late.keeper.finish();
+  expect((await cluster.start(at(267))).serves()).toBe(true);
+});
+
+test("only a copy waits for all voters, until a consent names its own ConfigMap", async () => {
+  const cluster = await clusterAt(at(70));
+  const disk = at(80, { isConfirmed: false, awaits: ["pod-4"] });
+  expect((await cluster.start(disk)).keeper.waitsForAllVoters()).toBe(false);
+  cluster.annotate(`accept-loss.coracle.dev/store=${cluster.record.id}`);
+  cluster.object.metadata.uid = "elsewhere";
+  const member = await cluster.start(disk);
+  await cluster.pass(600, member);
+  expect([member.keeper.waitsForAllVoters(), member.keeper.missing()?.awaits]).toEqual([true, ["pod-4"]]);
+  cluster.annotate(member.keeper.missing().consent);
+  await cluster.pass(1, member);
+  expect([member.keeper.waitsForAllVoters(), cluster.writes]).toEqual([false, 1]);
+  member.disk = at(80, { isConfirmed: true });
+  await cluster.pass(1, member);
+  expect([cluster.record.origin, cluster.object.metadata.annotations]).toEqual(["copy", {}]);
+});
+
 test.each(["config", "forbidden", "not-found"] as const)("an empty disk serves at once after %s", async (failure) => {
   const cluster = await clusterAt(at(70));
   cluster.failure = failure;

@@ -10,6 +10,7 @@ export function witnessedChain(
   genesis: Genesis,
   dataDir: string,
   openChain: () => Pick<Chain, "head" | "genesisHash"> | undefined,
+  startedAtMs = Date.now(),
 ): WitnessedData {
   const { height: firstHeight, revision, appHash } = consensusStartOf(genesis);
   return {
@@ -24,6 +25,8 @@ export function witnessedChain(
         position,
         isEmpty: position < firstHeight,
         isRestored: revision > 1 && position >= firstHeight - 1,
+        // The others may have gone on from older volumes. A block from after this start shows that they have this chain.
+        mayBeFork: Number(chain.head.timestamp) * 1000 < startedAtMs,
       };
     },
     // This node may be the only one with the newest block. Two thirds have the one before, since they voted after it.

@@ -21,6 +21,7 @@ import { memoryLimits, processMemory, storeOptionsOf } from "../kv/memory.ts";
 import { contentSizeOf, type Room } from "../kv/restore-room.ts";
 import type { Kv } from "../kv/types.ts";
 import { hasMember } from "../membership/acceptor.ts";
+import { inOwnNamespace } from "../membership/copied-address.ts";
 import type { DesiredReplicas } from "../membership/desired-replicas.ts";
 import { featureReplies, isFeatureProbe, membersWithoutFeature } from "../membership/features.ts";
 import type { ClusterView } from "../membership/member-record.ts";
@@ -65,7 +66,7 @@ export interface MemberOptions {
   readonly desiredReplicas: DesiredReplicas;
   readonly relativeOrdinalOf: ReconcilerOptions["ordinalOf"];
   readonly disk: DiskGuard;
-  readonly witness: Pick<Witness, "whyClosed" | "hasLostData">;
+  readonly witness: Pick<Witness, "whyClosed" | "hasLostData" | "waitsForAllVoters">;
   readonly metrics?: RaftMetrics;
   /** What etcd's port needs to serve HTTP. */
   readonly web: Required<Pick<ServeEtcdOptions, "guard" | "metrics" | "callStats">>;
@@ -252,15 +253,17 @@ const raftOptions = (
   { raft, reconciler, etcdPort, installer }: PeerRequestTargets,
 ): RaftOptions => {
   const { identity, initialCluster, settings, tls, peerAuth, locations, logger } = options;
+  // Members that advertise their addresses may be in several namespaces on purpose.
+  const ownAddress = settings.advertise === undefined ? identity.address : undefined;
   return {
     id: identity.id,
     clusterId: initialCluster.clusterId,
     dir: raftDir(settings.dataDir),
     stateMachine: store,
     bootstrap: hasMember(initialCluster, identity.id) ? initialCluster.seats : undefined,
-    connect: (peer, signal) =>
-      dial(memberOf(raft(), peer.id), joinHostPort(peer.host, peer.port), locations, tls, signal),
-    busyConnect: { url: BUSY_DIAL.href, data: tls },
+    connect: ({ id, host, port }, signal) =>
+      dial(memberOf(raft(), id), inOwnNamespace(joinHostPort(host, port), ownAddress), locations, tls, signal),
+    busyConnect: { url: BUSY_DIAL.href, data: { tls, ownAddress } },
     onRequest: async (_from, method, payload) => {
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
       if (method === RESTORE_ROOM) return Buffer.from(JSON.stringify(roomOf(options, store)));
@@ -279,6 +282,7 @@ const raftOptions = (
       heartbeatMs: settings.heartbeatMs,
       startWaitMs: Math.max(1, settings.startWait),
     },
+    waitsForAllVoters: options.witness.waitsForAllVoters,
     selfRepair: true,
     ignoreDamage: settings.ignoreDamage,
     skipEntries: settings.skipEntries?.match(/[^\s,]+/g) ?? [],

@@ -3,6 +3,8 @@ import { pause } from "@coracle/base/async";
 import type { Raft } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";
 import { type BootstrapOptions, isRemoved, podWithSameDisk } from "../membership/bootstrap.ts";
+import { inOwnNamespace } from "../membership/copied-address.ts";
+import type { MemberIdentity } from "../membership/types.ts";
 import type { WhitewaterMember } from "./member.ts";
 
 /** How often a member without a leader asks whether it has been removed. */
@@ -30,8 +32,16 @@ export async function untilMemberEnds(
     if (failure) throw failure;
     const isGone = raft.status().role === "removed" || (!member.hasLeader() && (await isRemoved(options, signal)));
     if (isGone && !isScaledDown()) return "removed";
-    if (await formerPodOfVolume(raft, options, signal)) await member.requestJoin(options.memberRecord.identity);
+    const { identity } = options.memberRecord;
+    if ((await formerPodOfVolume(raft, options, signal)) || hasMoved(raft, identity))
+      await member.requestJoin(identity);
   }
+}
+
+/** Whether the list of members, from which clients take their endpoints, has this one in another namespace. */
+function hasMoved(raft: Raft, { id, address }: MemberIdentity): boolean {
+  const recorded = raft.status().members.find((member) => member.id === id)?.address ?? address;
+  return recorded !== address && inOwnNamespace(recorded, address) === address;
 }
 
 function failureOf(raft: Raft): ReturnType<Raft["refusal"]> {

@@ -23,6 +23,8 @@ export function witnessedStore(member: () => Pick<RunningMember, "raft" | "store
         position: store.revision - FIRST_REVISION + (store.accounts.revision - FIRST_REVISION),
         isRestored: store.isRestored,
         isCatchingUp: !caughtUp.has(raft),
+        isConfirmed: status.isConfirmed === true,
+        awaits: status.awaitedVoters,
       };
     },
   };
