@@ -116,6 +116,8 @@ export interface ObservedLease {
   readonly epoch: number;
   /** Grows with each write of the Lease in an epoch, to reveal a rollback. Omit it where none can happen. */
   readonly renewal?: number | undefined;
+  /** Whether the object was made from a saved Lease. The volumes may then be snapshots of different moments. */
+  readonly isCopy?: boolean | undefined;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
@@ -204,6 +206,8 @@ export interface LogStatus {
   readonly abstention?: string | undefined;
   /** While it follows no primary: whether its disk has none of the data that the Lease names, or may lack some. */
   readonly lostData?: "all" | "some" | undefined;
+  /** After a start with a copied, old or missing Lease: the members whose data it waits for. Since 0.4.0. */
+  readonly awaits?: readonly string[] | undefined;
   /** Set while it has only what `beginLog` gave it, and the Lease still names the data that this replaces. Since 0.4.0. */
   readonly awaitsFounding?: boolean | undefined;
   /** What this process last found, as the primary, of a committed entry that a replica has and it lacks. Since 0.3.0. */

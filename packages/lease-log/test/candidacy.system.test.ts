@@ -270,6 +270,18 @@ describe("a member that has just started", () => {
     expect(ask(record(["a", "b"]), { now })).toMatchObject(abstains(/waiting for b.*-without=b/));
   });
 
+  it.each(["sync", "async"] as const)("with a copied Lease in %s mode, waits for all data or for consent", (mode) => {
+    const copy = { ...record(["a", "b", "c"]), isCopy: true };
+    const later = { config: { mode }, now: 100 * DEFAULT_TIMING.startWaitMs };
+    const askWith = (more: Case["reports"], lease = copy) =>
+      ask(lease, { ...later, reports: { ...B_ANSWERS, ...more } });
+    expect(askWith({})).toMatchObject(abstains(/waiting for c/));
+    expect(askWith({ c: report({ dataId: undefined, isComplete: false }) })).toMatchObject(abstains(/waiting for c/));
+    expect(askWith({ c: report({}) })).toEqual({ epochAbove: 4 });
+    const consented = { ...copy, annotations: { ...copy.annotations, "in-sync-without": "c" } };
+    expect(askWith({}, consented)).toMatchObject({ epochAbove: 4 });
+  });
+
   it("leads without a member that was written off, unless that one answers with more", () => {
     const lease = record(["a", "b"]);
     const without = { ...lease, annotations: { ...lease.annotations, "in-sync-without": "b" } };

@@ -18,7 +18,13 @@ import {
 } from "./in-sync-record.ts";
 import { bindingRecord, isRolledBack, observeLease } from "./lease-rollback.ts";
 import { comparePositions } from "./log-index.ts";
-import { candidacyAfterLoss, candidacyAfterStart, type Evidence, writeOffCommand } from "./lost-entries.ts";
+import {
+  absentFromCopy,
+  candidacyAfterLoss,
+  candidacyAfterStart,
+  type Evidence,
+  writeOffCommand,
+} from "./lost-entries.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
 import { isWhole, type NodeState } from "./node.ts";
 import { haveAllPromised, promiseLeftMs, recordWithoutHolder } from "./promises.ts";
@@ -52,6 +58,17 @@ export function decideCandidacy(node: NodeState, observed: ObservedLease | undef
   return answer;
 }
 
+/** Whom an operator must start or write off before a group whose Lease is copied, old or missing has a primary. */
+export function awaitedMembers(node: NodeState, now: number): readonly string[] | undefined {
+  if (node.isVerified || !node.abstention || !node.meta.inSync) return undefined;
+  if (!node.hasSeenCopy && !node.recordLost) return undefined;
+  const reports = recentReports(node, now);
+  const recorded = bindingRecord(node, node.lastRead)?.members ?? [];
+  const inSync = node.recordLost ? [...recorded, ...newestInSyncSet(node, reports).members] : recorded;
+  const absent = absentFromCopy(node, inSync, reports);
+  return absent.length > 0 ? absent : undefined;
+}
+
 function answerFor(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
   const isLeaseRolledBack = isRolledBack(node, observed);
   const promisedMs = promiseLeftMs(node, observed, now);
@@ -78,7 +95,8 @@ function candidacyByRecord(node: NodeState, evidence: Evidence, now: number): Ca
   const unheard = node.config.mode === "sync" ? silentMembers(node, record.members, now) : [];
   if (unheard.length > 0)
     return { abstain: `asking ${unheard.join(", ")} whether the Lease is the newest`, retryMs: REPORT_RETRY_MS };
-  const afterStart = node.config.mode === "sync" ? candidacyAfterStart(node, evidence, now) : undefined;
+  const afterStart =
+    node.config.mode === "sync" || node.hasSeenCopy ? candidacyAfterStart(node, evidence, now) : undefined;
   return afterStart ?? { epochAbove: node.meta.epochSeen, ...takeoverCandidacy(node, observed, record) };
 }
 

@@ -57,6 +57,7 @@ export class Core {
       recordLost: undefined,
       lease: leaseVersionOnDisk(restored.meta),
       isVerified: false,
+      hasSeenCopy: false,
       scrubbedAt: -Infinity,
       isInstalling: false,
       isSnapshotCheaper: false,

@@ -26,6 +26,7 @@ export function bindingRecord({ config, meta }: NodeState, observed: ObservedLea
 /** Tracks the newest Lease version seen, and since when the in-sync set has been missing or rolled back. */
 export function observeLease(node: NodeState, observed: ObservedLease | undefined, now: number): void {
   node.lastRead = observed;
+  node.hasSeenCopy ||= observed?.isCopy === true;
   const record = bindingRecord(node, observed);
   const isOwnCluster = record?.dataId === node.meta.dataId;
   if (observed && record && isOwnCluster) node.lease = newerVersion(node.lease, versionOf(observed));

@@ -58,15 +58,27 @@ export function candidacyAfterStart(node: NodeState, evidence: Evidence, now: nu
     return {
       abstain: `this disk lacks acknowledged entries, as ${witness} shows. If no in-sync member has them, give them up: ${writeOffCommand(node, record.members)}`,
     };
-  const silent = others.filter((member) => !reports.has(member));
+  const silent = node.hasSeenCopy
+    ? absentFromCopy(node, others, reports)
+    : others.filter((member) => !reports.has(member));
   if (silent.length === 0) return undefined;
   const writtenOff = writtenOffIn(observed, annotation);
   const heard = record.members.filter((member) => !silent.includes(member));
   if (silent.every((member) => writtenOff.includes(member))) return acceptLoss(node, record, heard);
-  // One dead node must not keep the group down after a power cut. This is wrong only if most volumes are old.
+  // One dead node must not keep the group down after a power cut. This is wrong only if most volumes are old,
+  // as those of a copy are.
   const holders = 1 + others.filter((member) => holdsData(node, reports.get(member))).length;
-  if (2 * holders > record.members.length && now - node.startedAt >= timing.startWaitMs) return undefined;
-  return waitFor(node, silent, writtenOff);
+  const isMajorityEnough = !node.hasSeenCopy && now - node.startedAt >= timing.startWaitMs;
+  return isMajorityEnough && 2 * holders > record.members.length ? undefined : waitFor(node, silent, writtenOff);
+}
+
+/**
+ * Whose snapshot may be the newest, and has not been seen. An empty volume may stand in for one that is late, and a peer
+ * may have joined the in-sync set after the Lease was saved.
+ */
+export function absentFromCopy(node: NodeState, inSync: readonly string[], reports: Evidence["reports"]): string[] {
+  const isAbsent = (id: string) => (inSync.includes(id) ? !holdsData(node, reports.get(id)) : !reports.has(id));
+  return [...new Set([...inSync, ...node.peers])].filter((id) => id !== node.config.id && isAbsent(id));
 }
 
 /** Who knows of a committed entry that this log lacks. */

@@ -168,6 +168,8 @@ export interface NodeState {
   lease: LeaseVersion;
   /** Whether this process has led, or caught up with a primary. Until then, its volume may be an old one. */
   isVerified: boolean;
+  /** Whether the Lease has been a copy since the start. Its first holder may fail before this member has caught up. */
+  hasSeenCopy: boolean;
   /** When the last scrub for a repair began that found nothing. */
   scrubbedAt: number;
   isInstalling: boolean;

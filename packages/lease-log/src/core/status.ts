@@ -1,6 +1,7 @@
 /** Derives a member's public status (role, epoch, commit index, replica lag) from the protocol's state. */
 import { slowMembersOf } from "@coracle/base/slow-members";
 import type { LogStatus } from "../types.ts";
+import { awaitedMembers } from "./candidacy.ts";
 import { awaitsFounding, lostDataOf } from "./lost-entries.ts";
 import type { LeaderState, NodeState, ReplicaProgress } from "./node.ts";
 import { isConnected } from "./replicas.ts";
@@ -34,6 +35,7 @@ export function statusOf(node: NodeState, now: number): LogStatus {
     blocked: blockedBy(node),
     abstention: isFollowing(node, now) ? undefined : node.abstention,
     lostData: isFollowing(node, now) ? undefined : lostDataOf(node),
+    awaits: isFollowing(node, now) ? undefined : awaitedMembers(node, now),
     awaitsFounding: awaitsFounding(node) || undefined,
     lastLoss: node.lastLoss,
     slowMembers: slowMembersOf(node.verdicts),

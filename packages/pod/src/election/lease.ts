@@ -7,6 +7,8 @@ import type { LeaseRecord } from "./types.ts";
 export const INCARNATION_ANNOTATION = "coracle.dev/incarnation";
 /** On a released Lease: the pod that should take it. Others hold back briefly. */
 export const HAND_TO_ANNOTATION = "coracle.dev/hand-to";
+/** The uid of the object that the last holder wrote to. A copy of the object gets another. */
+const UID_ANNOTATION = "coracle.dev/lease-uid";
 
 export interface CandidateIdentity {
   readonly name: string;
@@ -22,7 +24,15 @@ export const recordOf = (lease: Lease | undefined): LeaseRecord => ({
   epoch: lease === undefined ? 0 : (lease.spec?.leaseTransitions ?? 0) + 1,
   renewal: parseMicroTime(lease?.spec?.renewTime),
   annotations: lease?.metadata?.annotations ?? {},
+  ...(lease && isCopy(lease) && { isCopy: true }),
 });
+
+const isCopy = ({ metadata = {} }: Lease): boolean =>
+  (metadata.annotations?.[UID_ANNOTATION] ?? metadata.uid) !== metadata.uid;
+
+/** A Lease that is being created has no uid yet, and gets the annotation at its first renewal. */
+const holderAnnotations = (base: Lease | undefined, change: AnnotationChange): Record<string, string> =>
+  withChange(base?.metadata?.annotations, { ...change, [UID_ANNOTATION]: base?.metadata?.uid ?? null });
 
 /** False until the Lease is first read, before it is created, and after it is deleted. */
 export const leaseExists = (record: Pick<LeaseRecord, "epoch"> | undefined): boolean => (record?.epoch ?? 0) > 0;
@@ -72,7 +82,7 @@ export function acquired(base: Lease | undefined, name: string, acquisition: Acq
     kind: "Lease",
     metadata: {
       ...(base?.metadata ?? { name }),
-      annotations: withChange(base?.metadata?.annotations, annotationChange),
+      annotations: holderAnnotations(base, annotationChange),
     },
     spec: {
       ...base?.spec,
@@ -94,7 +104,7 @@ export function renewed(base: Lease, wallMs: number, annotations: AnnotationChan
   const renewTime = microTime(Math.max(wallMs * 1000, last + 1));
   return {
     ...base,
-    metadata: { ...base.metadata, annotations: withChange(base.metadata?.annotations, annotations) },
+    metadata: { ...base.metadata, annotations: holderAnnotations(base, annotations) },
     spec: { ...base.spec, renewTime },
   };
 }

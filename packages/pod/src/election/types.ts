@@ -8,6 +8,8 @@ export interface LeaseRecord {
   readonly epoch: number;
   /** Grows with every write within an epoch, and so reveals a rollback: `spec.renewTime` in microseconds. */
   readonly renewal?: number | undefined;
+  /** Set if the object was made from a saved Lease, and nobody has held it since. Since 0.4.0. */
+  readonly isCopy?: boolean | undefined;
   readonly annotations: Readonly<Record<string, string>>;
 }
 

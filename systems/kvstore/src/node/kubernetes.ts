@@ -134,9 +134,10 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
   health.ready("role", readiness(started, settings.readyLagMs));
   health.live("disk", liveness(settings.dataDir));
   const witness = { name: settings.leaseName, shard: sharding.topology.shard };
-  health.serveJson(WITNESS_PATH, () =>
-    witnessReport({ ...witness, lease: election.observed }, started.log.status().lostData),
-  );
+  health.serveJson(WITNESS_PATH, () => {
+    const { lostData, awaits } = started.log.status();
+    return witnessReport({ ...witness, lease: election.observed }, lostData, awaits);
+  });
   announceRoles(started.log, logger);
   const label = keepRoleLabel({
     kube,

@@ -72,10 +72,17 @@ export function closeForRestore(lease: Lease, candidacy: Candidacy): Candidacy {
 export function witnessReport(
   { name, shard, lease }: { readonly name: string; readonly shard: number; readonly lease: Lease },
   lostData: LogStatus["lostData"],
+  awaits?: LogStatus["awaits"],
 ): WitnessReport {
-  const missing = missingData(lease, lostData);
+  const loss = missingData(lease, lostData);
+  const missing = awaits ? { ...(loss ?? lateData(awaits)), awaits } : loss;
   return { lease: name, shard, missing: missing ? [{ ...missing, record: name, isOnlyCopy: false }] : [] };
 }
+
+const lateData = (awaits: readonly string[]): Pick<MissingData, "reason" | "consent"> => ({
+  reason: `the store may be a copy, and waits for ${awaits.join(", ")}, whose data may be newer`,
+  consent: asArguments(annotationsToWriteOff(awaits)),
+});
 
 function missingData(
   lease: Lease,
