@@ -14,6 +14,8 @@ import { getFromPod } from "./metrics.ts";
 export interface DataLoss {
   /** The members that wait for it. */
   readonly members: readonly string[];
+  /** The pods whose volumes a restored copy waits for. */
+  readonly awaits?: readonly string[];
   readonly restore: string;
   /** Undefined if the system can't go on without the data. */
   readonly acceptLoss?: string;
@@ -91,19 +93,35 @@ export function dataLossOf(
   ]);
   return {
     members: consents.flatMap((consent) => consent.members),
+    ...awaitedBy(members),
     restore: [...new Set(restores)].join(" && "),
     acceptLoss,
     accept: accepts.join(" && "),
   };
 }
 
-export const dataLossLines = ({ members, restore, acceptLoss, accept }: DataLoss): string[] => [
+function awaitedBy(members: readonly MemberWitness[]): Pick<DataLoss, "awaits"> {
+  const awaits = new Set(members.flatMap(({ missing }) => missing.flatMap((each) => each.awaits ?? [])));
+  return awaits.size > 0 ? { awaits: [...awaits].sort() } : {};
+}
+
+const lateVolumeLines = (awaits: readonly string[]): string[] => [
+  "A volume is missing",
+  `  The store may have been restored from snapshots, and waits for ${awaits.join(", ")}, whose data may be newer.`,
+  "  It goes on by itself once each pod runs on its own volume.",
+];
+
+const oldDiskLines = ({ members, restore }: DataLoss): string[] => [
   "Data is missing",
   `  The disks of ${members.join(", ")} are empty or old, and no running member has what they lack.`,
   "  First wait for members that are down or starting, and look for the old volumes: they may have it.",
   `  To restore the newest backup: ${restore}`,
-  ...(accept
-    ? [`  To go on without that data instead: ${acceptLoss}`, `  The same without checks or a copy: ${accept}`]
+];
+
+export const dataLossLines = (loss: DataLoss): string[] => [
+  ...(loss.awaits ? lateVolumeLines(loss.awaits) : oldDiskLines(loss)),
+  ...(loss.accept
+    ? [`  To go on without that data instead: ${loss.acceptLoss}`, `  The same without checks or a copy: ${loss.accept}`]
     : []),
 ];
 

@@ -1,7 +1,7 @@
 /** What happens to an installation's disks in the table of disasters: snapshots, losses, and clones as Velero makes them. */
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type KubeObject, nameOf, resource, resources } from "@coracle/kube";
+import { nameOf, resource, resources } from "@coracle/kube";
 import { poll } from "@coracle/testing";
 import type { PersistentVolume, PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
 import { moveManifest } from "../../../src/namespaces/move.ts";
@@ -42,10 +42,10 @@ async function disksOf({ world: { kube }, namespace }: Site): Promise<Disk[]> {
 
 const isArchive = ({ world }: Site, { folder }: Disk): boolean => folder === join(world.coracle.home, "archive");
 
-/** Copies all volumes as of one moment, and resolves with a folder that has one for each PVC. */
-export async function takeSnapshot(site: Site): Promise<string> {
+/** Copies all volumes, or `only` one, as of one moment, and resolves with a folder that has one for each PVC. */
+export async function takeSnapshot(site: Site, only?: string): Promise<string> {
   const snapshot = await mkdtemp(join(site.world.coracle.home, "snapshot-"));
-  const disks = (await disksOf(site)).filter((disk) => !isArchive(site, disk));
+  const disks = (await disksOf(site)).filter((disk) => !isArchive(site, disk) && disk.claim === (only ?? disk.claim));
   const copies = disks.map(({ claim, folder }) => `cp -a '${folder}' '${snapshot}/${claim}'`);
   const pods = (await site.pods()).filter(({ spec }) =>
     spec.volumes?.some((volume) => disks.some(({ claim }) => claim === volume.persistentVolumeClaim?.claimName)),
@@ -118,7 +118,8 @@ export async function cloneOf(site: Site, namespace: string): Promise<Site> {
     if (!copy) continue;
     const disk = object.kind === "PersistentVolumeClaim" && disks.find(({ claim }) => claim === nameOf(object));
     const folder = disk && (isArchive(site, disk) ? disk.folder : join(snapshot, disk.claim));
-    await kube.create(type, folder ? await withVolume(site, copy, folder) : copy, { namespace });
+    if (folder) await createVolume(site, withVolumeName(copy), folder);
+    await kube.create(type, folder ? withVolumeName(copy) : copy, { namespace });
   }
   return Object.assign(new Site(site.world, namespace), { marks: site.marks });
 }
@@ -131,13 +132,15 @@ function asManifest({ metadata: { name, namespace, labels, annotations = {} }, s
   return { ...rest, metadata, ...(isToken && { data: undefined }) };
 }
 
-async function withVolume({ world }: Site, claim: PersistentVolumeClaim, path: string): Promise<KubeObject> {
+export function withVolumeName(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  return { ...claim, spec: { ...claim.spec, volumeName: `${claim.metadata.namespace}-${claim.metadata.name}` } };
+}
+
+export async function createVolume({ world }: Site, claim: PersistentVolumeClaim, path: string): Promise<void> {
   const { name, namespace } = claim.metadata;
-  const { accessModes, storageClassName, resources: size } = claim.spec;
-  const volumeName = `${namespace}-${name}`;
+  const { accessModes, storageClassName, resources: size, volumeName } = claim.spec;
   await world.kube.create(volumes, {
     metadata: { name: volumeName },
     spec: { accessModes, storageClassName, capacity: size.requests, hostPath: { path }, claimRef: { name, namespace } },
   });
-  return { ...claim, spec: { ...claim.spec, volumeName } };
 }

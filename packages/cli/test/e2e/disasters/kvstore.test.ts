@@ -1,21 +1,8 @@
 import { eventually, poll } from "@coracle/testing";
-import { Redis } from "ioredis";
-import type { Pod } from "kubernetes-types/core/v1.js";
 import { RESTORE, restore } from "./operator.ts";
 import { type Site, TIMEOUT_MS } from "./site.ts";
+import { kvstore } from "./stores.ts";
 import { describeDisasters } from "./table.ts";
-
-async function call({ status }: Pod, command: string, ...words: string[]): Promise<unknown> {
-  if (!status.podIP) throw new TypeError("The pod has no address yet.");
-  const options = { lazyConnect: true, enableReadyCheck: false, retryStrategy: null, commandTimeout: 15_000 };
-  const redis = new Redis(5555, status.podIP, options).on("error", () => {});
-  try {
-    await redis.connect();
-    return await redis.call(command, ...words);
-  } finally {
-    redis.disconnect();
-  }
-}
 
 /** The key `invoice` belongs to shard 1, and `b` to shard 0. */
 async function loseShardTwice(site: Site): Promise<string> {
@@ -41,16 +28,6 @@ async function loseShardTwice(site: Site): Promise<string> {
 }
 
 describeDisasters({
-  name: "kvstore",
-  program: "kvstore",
-  sets: /^kvstore$/,
-  canStartEmpty: true,
-  write: (site, mark) =>
-    eventually(
-      async () => Promise.any((await site.members()).map((pod) => call(pod, "SET", mark, mark))),
-      undefined,
-      TIMEOUT_MS,
-    ),
-  read: (_, member, marks) => call(member, "MGET", ...marks) as Promise<string[]>,
+  ...kvstore,
   moreRows: { "the same shard lost twice": loseShardTwice },
 });

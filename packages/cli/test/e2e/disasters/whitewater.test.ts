@@ -1,21 +1,11 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { eventually } from "@coracle/testing";
-import type { Pod } from "kubernetes-types/core/v1.js";
 import { expect } from "vitest";
 import { empty, emptyDisks, strike } from "./disks.ts";
 import { diagnose, RESTORE, restore, whileWatched } from "./operator.ts";
-import { type Site, TIMEOUT_MS } from "./site.ts";
+import type { Site } from "./site.ts";
+import { whitewater } from "./stores.ts";
 import { describeDisasters } from "./table.ts";
-
-async function ask({ status }: Pod, path: string, init: RequestInit = {}) {
-  const response = await fetch(`http://${status.podIP}:8090/v1/kv/${path}`, {
-    ...init,
-    signal: AbortSignal.timeout(15_000),
-  });
-  if (!response.ok) throw new TypeError(`${response.status} ${await response.text()}`);
-  return response.json();
-}
 
 async function restoreFolder(site: Site): Promise<string> {
   const { folder } = JSON.parse(await site.ok(`${site.command("backup")} --out saved --json`));
@@ -60,17 +50,7 @@ async function startFromBackup(site: Site): Promise<string> {
 }
 
 describeDisasters({
-  name: "whitewater",
-  program: "whitewater",
-  sets: /^whitewater$/,
-  canStartEmpty: true,
-  write: (site, mark) =>
-    eventually(
-      async () => ask((await site.members())[0], `marks/${mark}`, { method: "PUT", body: mark }),
-      undefined,
-      TIMEOUT_MS,
-    ),
-  read: async (_, member) => (await ask(member, "marks/?prefix")).kvs.map(({ value }) => value),
+  ...whitewater,
   moreRows: {
     "all disks empty, and a backup in a folder": restoreFolder,
     "three of five logs damaged": damageMostLogs,
