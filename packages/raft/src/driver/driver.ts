@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { createEndpoint, type WireEndpoint } from "@coracle/wire";
 import type { Core } from "../core/core.ts";
-import type { Batch, Input, LogEntry, SnapshotMeta } from "../core/types.ts";
+import type { Batch, LogEntry, SnapshotMeta } from "../core/types.ts";
 import { RaftError } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import type { Member, MemberChange, RaftMember, RaftStatus } from "../types.ts";
@@ -244,11 +244,11 @@ export class RaftDriver implements RaftMember {
     return createEndpoint({
       ...wireOptionsOf(this.#settings),
       handlers: {
-        ...coreHandlers((input) => this.#submit(input), this.#settings.logger),
+        ...coreHandlers((input) => this.#stepper.submit(input), this.#settings.logger),
         request: (from, method, payload, signal) => handleRequest(this.#requestHandlers, from, method, payload, signal),
         stream: (from, header, chunks) => this.#exchange.receive(from, header, chunks),
         up: (peer) => {
-          this.#submit({ type: "peer-up", id: peer });
+          this.#stepper.submit({ type: "peer-up", id: peer });
           this.#forwarder.schedule();
         },
       },
@@ -269,19 +269,11 @@ export class RaftDriver implements RaftMember {
       this.#settings.onRequest(from, method, payload, signal),
   };
 
-  #submit(input: Input, done?: (batch: Batch) => void): void {
-    this.#stepper.submit(input, done);
-  }
-
   #tick(): void {
     this.#endpoint.expectTurn(this.#settings.timing.tickMs);
-    this.#submit({
-      type: "tick",
-      progress: this.#applier.progress,
-      verdicts: this.#latency.verdicts,
-      isStarved: cpuPressure.isStarved,
-      waitsForAll: this.#core.state.recovery && this.#settings.waitsForAllVoters(),
-    });
+    const [{ progress }, { verdicts }] = [this.#applier, this.#latency];
+    const waitsForAll = this.#core.state.recovery && this.#settings.waitsForAllVoters();
+    this.#stepper.submit({ type: "tick", progress, verdicts, isStarved: cpuPressure.isStarved, waitsForAll });
     this.integrity.markCommitted();
     if (this.#proposals.hasWaiting) this.#forwarder.schedule();
   }
@@ -326,14 +318,14 @@ export class RaftDriver implements RaftMember {
   /** `isDurable`: `#persist` has already written the entries, together with the term, vote or snapshot. */
   #append({ write, entries }: NonNullable<Batch["append"]>, isDurable: boolean): void {
     if (isDurable) {
-      this.#submit({ type: "durable", write });
+      this.#stepper.submit({ type: "durable", write });
       return;
     }
     const startedAt = performance.now();
     this.#folder.storage.append(undefined, undefined, entries).then(
       () => {
         this.#settings.metrics.appended?.(entries.length, performance.now() - startedAt);
-        this.#submit({ type: "durable", write });
+        this.#stepper.submit({ type: "durable", write });
       },
       (error: unknown) => this.#fail(error instanceof RaftError ? error : new RaftError("failed", String(error))),
     );
@@ -342,13 +334,13 @@ export class RaftDriver implements RaftMember {
   async #sendSnapshot(to: string): Promise<void> {
     const index = await this.#exchange.send(this.#endpoint, to);
     if (index === undefined) await this.integrity.checkSnapshot();
-    this.#submit({ type: "snapshot-sent", to, index: index ?? 0, isInstalled: index !== undefined });
+    this.#stepper.submit({ type: "snapshot-sent", to, index: index ?? 0, isInstalled: index !== undefined });
   }
 
   #onSnapshotReceived(from: string, term: number, meta: SnapshotMeta, path: string): Promise<void> {
     this.#incomingSnapshotPath = path;
     const performed = new Promise<void>((resolve) => {
-      this.#submit({ type: "snapshot", from, term, meta }, () => resolve());
+      this.#stepper.submit({ type: "snapshot", from, term, meta }, () => resolve());
     });
     return this.#calls.unlessEnded(performed).finally(() => {
       this.#incomingSnapshotPath = undefined;
@@ -361,7 +353,7 @@ export class RaftDriver implements RaftMember {
   }
 
   async #compact(index: number): Promise<void> {
-    const performed = new Promise<void>((resolve) => this.#submit({ type: "compact", index }, () => resolve()));
+    const performed = new Promise<void>((resolve) => this.#stepper.submit({ type: "compact", index }, () => resolve()));
     await this.#calls.unlessEnded(performed);
     const { term, vote } = this.#core.state.persisted;
     await this.#folder.storage.compact(this.#core.base.index, { term, vote });
