@@ -9,6 +9,7 @@ import { isClaimOf } from "./namespaces/installed.ts";
 import { ignoring } from "./objects.ts";
 
 const IN_SYNC_ANNOTATION = "coracle.dev/in-sync";
+const UID_ANNOTATION = "coracle.dev/lease-uid";
 
 const claimsIn = async (deployment: SystemDeployment): Promise<readonly PersistentVolumeClaim[]> => {
   const selection = { namespace: namespaceOf(deployment) };
@@ -54,6 +55,8 @@ export async function staleLeaseWarnings(
 
 /** Whether nobody has held it since the PVCs were made. Their times have whole seconds. */
 function hasOutlived({ metadata, spec }: Lease, claims: readonly PersistentVolumeClaim[]): boolean {
+  // A copy was restored with its PVCs. Only the members can tell what those hold.
+  if ((metadata?.annotations?.[UID_ANNOTATION] ?? metadata?.uid) !== metadata?.uid) return false;
   const secondOf = (time = ""): number => Math.floor(Date.parse(time) / 1000);
   const heldAt = secondOf(spec?.renewTime ?? metadata?.creationTimestamp);
   const isNewer = (claim: PersistentVolumeClaim): boolean => secondOf(claim.metadata?.creationTimestamp) >= heldAt;

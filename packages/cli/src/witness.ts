@@ -121,7 +121,10 @@ const oldDiskLines = ({ members, restore }: DataLoss): string[] => [
 export const dataLossLines = (loss: DataLoss): string[] => [
   ...(loss.awaits ? lateVolumeLines(loss.awaits) : oldDiskLines(loss)),
   ...(loss.accept
-    ? [`  To go on without that data instead: ${loss.acceptLoss}`, `  The same without checks or a copy: ${loss.accept}`]
+    ? [
+        `  To go on without that data instead: ${loss.acceptLoss}`,
+        `  The same without checks or a copy: ${loss.accept}`,
+      ]
     : []),
 ];
 

@@ -64,7 +64,10 @@ describe.runIf(program("kubectl") && program("jq")).each([whitewater, kvstore])(
     for (const claim of claims.slice(0, -1)) await bring(claim);
     for (const claim of claims) await world.kube.create(resources.persistentVolumeClaims, claim, { namespace });
     await copy.ok(`NEW=${namespace}\n${CREATE}`);
-    const isWaiting = (status: string) => status.includes(`snapshots, and waits for ${late},`);
+    const isWaiting = (status: string) => {
+      expect(status).not.toContain("To start empty");
+      return status.includes(`snapshots, and waits for ${late},`);
+    };
     const [consent] = ACCEPT.exec(await poll(copy.status, isWaiting, TIMEOUT_MS));
     return { copy, consent, bringLate: () => bring(claims.at(-1)) };
   }
@@ -102,7 +105,7 @@ describe.runIf(program("kubectl") && program("jq")).each([whitewater, kvstore])(
       const reads = (await copy.members()).filter(isPodReady).map((pod) => subject.read(copy, pod, world.marks));
       expect((await Promise.any(reads)).filter((mark) => world.marks.includes(mark))).toEqual(world.marks.slice(0, -2));
     };
-    await copy.ok(consent);
+    await copy.ok(`${consent} --force --yes`);
     await untilOthersServe();
     await bringLate();
     await throughout(LATE_MS, async () => expect(await readyPods(copy)).toEqual(expect.arrayContaining(others)));
