@@ -4,6 +4,7 @@ import { HELD_PARTITION } from "@coracle/kube";
 import { eventually, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { addSidecar } from "./pod-env.ts";
 
 const helm = program("helm");
 const hasPrograms = helm !== undefined && program("kubectl") !== undefined;
@@ -47,7 +48,7 @@ it.runIf(hasPrograms)("helm install, upgrade, rollback and uninstall keep what w
 });
 
 it.runIf(hasPrograms)(
-  "the guard keeps a store serving through a rollout and a rollback with a member down",
+  "the guard keeps a store serving through a rollout and a rollback with a member down, behind a sidecar",
   async () => {
     const kubectl = (words: string) => coracle.ok(`kubectl -n held ${words}`);
     const field = (objects: string, path: string) => kubectl(`get ${objects} -o jsonpath='{${path}}'`);
@@ -57,26 +58,34 @@ it.runIf(hasPrograms)(
       );
     const healthyPods = () => field("pod whitewater-1 whitewater-2", ".items[*].metadata.uid");
 
+    const endSidecars = await addSidecar(coracle, "whitewater");
     await deploy("replicaCount=1 --create-namespace --wait");
     await deploy("replicaCount=3,persistence.size=20Gi --wait");
     await eventually(async () => expect(await field("pvc", "..requests.storage")).toBe("20Gi 20Gi 20Gi"));
+    expect(await field("pod whitewater-0", ".spec.containers[*].name")).toBe("a-stranger whitewater");
+    expect(await coracle.ok("coracle status whitewater -n held")).toMatch(/whitewater-\d .* leader/);
+    expect(await coracle.ok("coracle logs whitewater -n held")).toContain("leader");
+    await deploy("replicaCount=3,persistence.size=20Gi,podLabels.restarted=yes --wait");
+    expect(await field("statefulset whitewater", ".status.updatedReplicas")).toBe("3");
     const before = await healthyPods();
     await coracle.ok("coracle fault add partition namespace=held pods=whitewater-0 from=whitewater-1,whitewater-2");
     await kubectl("wait pod/whitewater-0 --for=condition=Ready=false");
     await expect(coracle.ok("helm rollback whitewater 1 -n held")).rejects.toThrow("whitewater-0 must be ready first");
-    await coracle.ok("helm rollback whitewater 2 -n held");
+    await coracle.ok("helm rollback whitewater 3 -n held");
 
     await deploy("replicaCount=3,image.repository=missing");
     await eventually(async () => expect(await kubectl("get events")).toContain("RolloutHeld"));
-    await kubectl("exec whitewater-1 -- whitewater put key kept");
+    expect(await coracle.ok("coracle status whitewater -n held")).toContain("waits for whitewater-0 to be ready");
+    await kubectl("exec whitewater-1 -c whitewater -- whitewater put key kept");
     expect(await healthyPods()).toBe(before);
 
     await coracle.ok("coracle fault clear");
-    await deploy("replicaCount=3 --wait");
+    await deploy("replicaCount=3,podLabels.restarted=yes --wait");
     await coracle.ok("helm rollback whitewater 1 -n held --wait");
     await kubectl("wait pod/whitewater-1 pod/whitewater-2 --for=delete");
-    expect(await kubectl("exec whitewater-0 -- whitewater get key")).toBe("kept\n");
+    expect(await kubectl("exec whitewater-0 -c whitewater -- whitewater get key")).toBe("kept\n");
     await coracle.ok("helm uninstall whitewater -n held");
+    await endSidecars();
   },
 );
 
