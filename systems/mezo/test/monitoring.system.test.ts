@@ -18,6 +18,8 @@ const OTHERS = new Set([
   "kube_pod_container_status_last_terminated_exitcode",
   "kube_pod_container_status_restarts_total",
   "kube_statefulset_replicas",
+  "kube_statefulset_status_replicas_updated",
+  "kube_deployment_status_replicas_available",
   "kube_node_info",
 ]);
 
