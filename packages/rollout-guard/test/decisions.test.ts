@@ -36,7 +36,7 @@ function setOf(
       suspectedBy: [],
       isReturning: /p/i.test(letter),
       passesOwnProbe: health === "healthy",
-      hasFailed: false,
+      hasFailed: health === "stopped",
       wasNeverReady: false,
       health,
       isReady,
@@ -67,14 +67,18 @@ describe("a rollout", () => {
     ["a guard reaches nobody", ["FUF", "fff"], true],
     ["a new pod is not healthy", ["hhS", "hUH", "hrH"], true],
     ["only a guard finds a pod healthy, and Kubernetes might not wait for it", ["hph", "Phh", "HPH", "uhP"], true],
-    ["Kubernetes waits for a pod, and a hold would end kubectl rollout status", ["hht", "fht", "tHH", "hhP"], false],
+    [
+      "Kubernetes waits for a pod, and a hold would end kubectl rollout status",
+      ["hht", "fht", "tHH", "hhP", "hhU"],
+      false,
+    ],
     ["all are healthy, or there is only one", ["hhH", "s"], false],
   ])("while %s, as in %j, is held: %s", (_, sets, isHeld) => {
     for (const letters of sets) expect(needsHold(setOf(letters), 200), letters).toBe(isHeld);
   });
 
-  it("whose guard might see a new pod's start too late is held once that pod has stalled", () => {
-    const set = setOf("hhU", { spec: { template: {} } });
+  it("is held for its first new pod only once that has stalled, whatever was before", () => {
+    const set = setOf("hhU", { spec: held });
     expect([needsHold(set, 200), needsHold(set, NOW)]).toEqual([false, true]);
   });
 

@@ -12,7 +12,7 @@ import { HELD_PARTITION, mainContainer } from "@coracle/kube";
 import { isHealthy, isStatusCurrent, type Member, type MemberSet } from "./members.ts";
 
 /** A new pod that takes longer may never become ready. */
-const MAX_START_MS = 30_000;
+const MAX_START_MS = 60_000;
 
 export const partitionOf = ({ object }: MemberSet): number | undefined =>
   object.spec?.updateStrategy?.rollingUpdate?.partition;
@@ -30,7 +30,9 @@ export function needsHold(set: MemberSet, nowMs: number): boolean {
   if (!isStatusCurrent(set)) return isHeld;
   // Kubernetes still goes on only once the kubelet agrees.
   if (awaited.isReturning) return false;
-  return isHeld || seesReturnFirst(set) || awaited.hasFailed || nowMs - awaited.downSinceMs >= MAX_START_MS;
+  if (awaited.hasFailed || nowMs - awaited.downSinceMs >= MAX_START_MS) return true;
+  // On a busy node, the guard may end a hold too late. That is worth it only for pods that another template would take.
+  return awaited !== members.at(-1) && (isHeld || seesReturnFirst(set));
 }
 
 /** During a rollout, a pod that is unavailable to Kubernetes, and above all that it has yet to replace. */

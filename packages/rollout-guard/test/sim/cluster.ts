@@ -65,7 +65,11 @@ export class SimPod {
         conditions: [{ type: "Ready", status: isReady ? "True" : "False", lastTransitionTime: iso(sinceMs) }],
         containerStatuses: [
           { name: "stranger", ready: this.isSidecarReady },
-          { name: "kvstore", state: isRunning ? { running: {} } : {} },
+          {
+            name: "kvstore",
+            restartCount: Number(this.revision.startsWith("crashes")),
+            state: isRunning ? { running: {} } : {},
+          },
         ],
       },
     };

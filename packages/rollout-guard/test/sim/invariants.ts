@@ -42,7 +42,11 @@ export class Invariants {
     const down = others.find(({ name }) => nowMs - (this.#upAtMs.get(name) ?? 0) > NOTICE_MS);
     if (down && this.#isUp(pod)) throw new Error(`the ${by} took healthy ${pod.name} while ${down.name} was down`);
     const failed = others.find(({ revision }) => revision === wanted && !wanted.startsWith("good"));
-    if (failed && (this.#upAtMs.get(pod.name) ?? 0) > failed.createdAtMs + NOTICE_MS)
+    if (!failed) return;
+    // A known limit: for a minute, a pod that hangs looks like one that starts. 1.37 then replaces one that fails itself.
+    const seemsToStart = wanted.startsWith("hangs") && nowMs - failed.createdAtMs < 60_000 + NOTICE_MS;
+    if (seemsToStart && by === "controller" && this.cluster.faultOf(pod)) return;
+    if ((this.#upAtMs.get(pod.name) ?? 0) > failed.createdAtMs + NOTICE_MS)
       throw new Error(`the ${by} gave ${pod.name} the template that had failed in ${failed.name}`);
   }
 }
