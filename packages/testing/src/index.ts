@@ -6,6 +6,7 @@
  * await until(() => answers(port), "the server");
  * ```
  */
+export { hasBitcoind, startBitcoind } from "./bitcoind.ts";
 export { CHROMIUM_ARGS } from "./browser.ts";
 export { makeCertificate } from "./certificates.ts";
 export { allowsCpuLimits, Cgroup, limitCpu } from "./cgroup.ts";

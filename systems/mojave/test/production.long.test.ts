@@ -1,14 +1,11 @@
 /** Walks "A rollup for real bitcoin" of the bridge's guide, with a regtest node behind a proxy that calls it `main`. */
 import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { randomAccounts, toHex } from "@coracle/evm";
 import { peerAt } from "@coracle/evm/drill";
-import { freePort, ownProgram, poll, program, root } from "@coracle/testing";
+import { freePort, hasBitcoind, ownProgram, poll, program, root } from "@coracle/testing";
 import { Address, NETWORK } from "@scure/btc-signer";
 import { expect, it, onTestFinished } from "vitest";
 import { networkOf } from "../src/bitcoin/keys.ts";
@@ -17,7 +14,8 @@ import { sumOf } from "../src/bridge/coins.ts";
 import { scriptOf } from "../src/bridge/payout.ts";
 import { callOperator } from "../src/operator/client.ts";
 import { readOrCreateKey } from "../src/signer/key.ts";
-import { startBitcoin } from "./support/bitcoin-node.ts";
+import { NOBODY, startBitcoin, startRealBitcoin } from "./support/bitcoin-node.ts";
+import { startGateway } from "./support/gateway.ts";
 import { signedBy } from "./support/payments.ts";
 import { startProgram } from "./support/programs.ts";
 import { tempDir } from "./support/temporary.ts";
@@ -48,27 +46,31 @@ it.runIf(kubectl)(
   },
 );
 
-async function calledMain(url: string): Promise<string> {
-  const forward = async (request, response) => {
-    const headers = { authorization: request.headers.authorization };
-    const body = await text(request);
-    const answer = await fetch(url, { method: "POST", headers, body });
-    const reply = (await answer.text()).replace('"chain":"regtest"', '"chain":"main"');
-    // A node on mainnet that has no peers may be behind, so a sequencer would wait for it.
-    const isForPeers = body.includes("getconnectioncount");
-    response.writeHead(answer.status).end(isForPeers ? reply.replace('"result":0', '"result":8') : reply);
-  };
-  // A request may be under way when the programs are stopped.
-  const proxy = createServer((request, response) => void forward(request, response).catch(() => response.destroy()));
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void proxy.close());
-  return `http://127.0.0.1:${proxy.address().port}`;
-}
+/** Why Bitcoin Knots relays no reveal. It checks scripts last, so size, dust and fee have passed by then. */
+const KNOTS_REFUSAL = "OP_IF/NOTIF argument must be minimal";
 
-it("a new rollup on mainnet completes deposits and withdrawals, and its audit is clean", {
-  timeout: 240_000,
-}, async () => {
-  const bitcoin = await startBitcoin();
+/** Also takes a reveal that Bitcoin Knots refuses straight into a block, together with its commit. */
+const calledMain = ({ address, ask, isKnots }) =>
+  startGateway(async (call, authorization) => {
+    const answer = await fetch(address.url, { method: "POST", headers: { authorization }, body: JSON.stringify(call) });
+    const reply = (await answer.text()).replace('"chain":"regtest"', '"chain":"main"');
+    if (!isKnots || !reply.includes(KNOTS_REFUSAL)) return { status: answer.status, ...JSON.parse(reply || "{}") };
+    if (call.method === "testmempoolaccept") return { result: [] };
+    return { result: await ask("generateblock", NOBODY, [...(await ask("getrawmempool")), call.params[0]]) };
+  });
+
+const TITLE = "a new rollup on mainnet completes deposits and withdrawals, and its audit is clean";
+
+it(TITLE, async () => walkGuide(await startBitcoin(), join(dir, "own")), 240_000);
+
+it.runIf(hasBitcoind())(
+  `${TITLE}, beside a real bitcoind`,
+  async () => walkGuide(await startRealBitcoin(["-fallbackfee=0.00002"]), join(dir, "real")),
+  240_000,
+);
+
+async function walkGuide(bitcoin, dir: string): Promise<void> {
+  mkdirSync(dir);
   onTestFinished(() => bitcoin.stop());
   await bitcoin.createWallet();
   // One signer stands for the recipe's three, since each is a program to start. signer/program.long has a quorum.
@@ -82,13 +84,16 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
     SIGNER_TOKEN: "a token for this test",
     ETHREX_NETWORK: network,
     ETHREX_DATADIR: join(dir, "sequencer"),
-    BITCOIN_URL: await calledMain(bitcoin.address.url),
-    BITCOIN_COOKIE_FILE: bitcoin.settings["bitcoin.cookie"],
+    BITCOIN_URL: (await calledMain(bitcoin)).url,
+    // It has no peers.
+    BITCOIN_ASSUME_CURRENT: "true",
+    ...bitcoin.loginOf("sequencer"),
   };
   const [port, proverPort] = [await freePort(), await freePort()];
   const [sequencer, user] = randomAccounts(2);
   startProgram("signer", ["--datadir", join(dir, "signer"), "--signer.port", signerPort], {
     ...env,
+    ...bitcoin.loginOf("signer"),
     SIGNER_KEY_FILE: keyFile,
     SEQUENCER_ADDRESS: toHex(sequencer.address),
   });
@@ -129,7 +134,9 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
     await expect.poll(() => bitcoin.ask("getrawmempool"), SOON).toHaveLength(transactions);
     await bitcoin.mine(6);
   };
-  await confirm(2); // The commit and its reveal.
+  if (bitcoin.isKnots)
+    await expect.poll(() => callOperator(env.ETHREX_DATADIR, "settlement"), SOON).toMatchObject({ committed: 1 });
+  await confirm(bitcoin.isKnots ? 0 : 2); // The commit and its reveal.
   await confirm(1); // The payout.
   expect(await bitcoin.ask("getreceivedbyaddress", home, 6)).toBeCloseTo(0.2, 3);
 
@@ -139,4 +146,4 @@ it("a new rollup on mainnet completes deposits and withdrawals, and its audit is
 
   await bitcoin.reorganise((await bitcoin.ask("getblockcount")) - 101);
   expect(await run("audit")).toMatchObject({ code: 1, stdout: expect.stringMatching(/shortfall +0\.\d+ BTC/) });
-});
+}

@@ -30,6 +30,21 @@ export const BITCOIN_OPTIONS = {
 
 type BitcoinSettings = ConfigOf<typeof BITCOIN_OPTIONS>;
 
+export const ASSUME_CURRENT = {
+  "bitcoin.assumeCurrent": setting.custom({
+    placeholder: "<hash|boolean>",
+    env: "BITCOIN_ASSUME_CURRENT",
+    help: "take a Bitcoin node without peers or a recent block as current: while this block is its newest, or always (default: false)",
+    parse: parseHashOrBoolean,
+  }),
+};
+
+function parseHashOrBoolean(text: string): string | boolean {
+  if (text === "true" || text === "false") return text === "true";
+  if (/^[0-9a-f]{64}$/i.test(text)) return text.toLowerCase();
+  throw new InvalidArgumentError("Expected true, false, or a block's hash of 64 hexadecimal digits.");
+}
+
 export const FROM_HEIGHT = {
   fromHeight: setting.integer({
     placeholder: "<height>",

@@ -5,7 +5,7 @@
 import type { Bytes } from "@coracle/evm";
 import { targetRate } from "../fees/rate.ts";
 import { type BitcoinBlock, type Outpoint, readBlock } from "./block.ts";
-import { BitcoinError } from "./errors.ts";
+import { BitcoinError, isPruned, prunedError } from "./errors.ts";
 import { type Mempool, mempoolOf } from "./mempool.ts";
 import { type BitcoinAddress, rpcOf } from "./rpc.ts";
 
@@ -17,6 +17,8 @@ export interface BlockRef {
 export interface BitcoinTip extends BlockRef {
   /** `main`, `test`, `testnet4`, `signet`, `regtest`, or `devnet` of systems/blockchain. */
   readonly chain: string;
+  /** The lowest block that a pruned node still has. */
+  readonly pruneHeight?: number | undefined;
 }
 
 /** All methods reject with BitcoinError. */
@@ -49,13 +51,11 @@ const REJECTION_CODES = [-25, -26];
 const MAX_BLOCKS_BEHIND = 6;
 /** The main network has a block every ten minutes, and a block's time is right within two hours. */
 const MAX_TIP_AGE_MS = 6 * 3_600_000;
-/** About one gap in 400 between blocks is longer. */
-const MAX_FRESH_TIP_MINUTES = 60;
 
 /** A single node mines these, whenever it likes. */
 export const TEST_CHAINS = ["regtest", "devnet"];
 
-interface ChainInfo {
+export interface ChainInfo {
   readonly chain: string;
   readonly blocks: number;
   readonly headers: number;
@@ -63,6 +63,7 @@ interface ChainInfo {
   /** Of the last block, in seconds since 1970. */
   readonly time: number;
   readonly initialblockdownload: boolean;
+  readonly pruneheight?: number;
 }
 
 export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): Bitcoin {
@@ -75,11 +76,14 @@ export function connectBitcoin(address: BitcoinAddress, signal?: AbortSignal): B
     async tip() {
       const info = await request<ChainInfo>("getblockchaininfo");
       if (isSyncing(info)) throw syncingError(address.url, info);
-      return { chain: info.chain, height: info.blocks, hash: info.bestblockhash };
+      return { chain: info.chain, height: info.blocks, hash: info.bestblockhash, pruneHeight: info.pruneheight };
     },
     hashAt: (height) => undefinedOnError(request<string>("getblockhash", height), OUT_OF_RANGE),
     async block({ height, hash }) {
-      const found = readBlock(Buffer.from(await request<string>("getblock", hash, 0), "hex"), height);
+      const hex = await request<string>("getblock", hash, 0).catch((error: unknown) => {
+        throw isPruned(error) ? prunedError(height, error) : error;
+      });
+      const found = readBlock(Buffer.from(hex, "hex"), height);
       if (found.hash === hash) return found;
       throw new BitcoinError("error", `${address.url} returned block ${found.hash} instead of ${hash}.`);
     },
@@ -117,24 +121,6 @@ export const forwardTo = (bitcoin: Bitcoin): Omit<Bitcoin, "until"> => ({
 export async function newestBlockTime(address: BitcoinAddress, signal: AbortSignal): Promise<number | undefined> {
   const info = (await rpcOf(address)("getblockchaininfo", [], signal).catch(() => undefined)) as ChainInfo | undefined;
   return typeof info?.time === "number" ? info.time * 1000 : undefined;
-}
-
-/**
- * Why the node may lack the network's newest blocks; undefined if nothing suggests so. Stricter than `tip`: lag only
- * delays a running rollup, but hides paid withdrawals from a restore.
- */
-export async function findLag(address: BitcoinAddress): Promise<string | undefined> {
-  const call = rpcOf(address);
-  const { chain, blocks, headers, time } = (await call("getblockchaininfo", [])) as ChainInfo;
-  if (headers > blocks) return `it has ${blocks} of ${headers} blocks`;
-  if (TEST_CHAINS.includes(chain)) return undefined;
-  const minutes = Math.floor((Date.now() / 1000 - time) / 60);
-  if (minutes > MAX_FRESH_TIP_MINUTES) return `its newest block is ${minutes} minutes old`;
-  const peers = await call("getconnectioncount", []).catch((error: unknown) => {
-    // Providers, and nodes with rpcwhitelist, may refuse this method.
-    if (!(error instanceof BitcoinError) || error.code === "unreachable") throw error;
-  });
-  return peers === 0 ? "it has no peers" : undefined;
 }
 
 /** `initialblockdownload` never turns true again once it is false, so check the headers and the tip's age too. */

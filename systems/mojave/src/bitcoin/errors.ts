@@ -4,16 +4,18 @@ import { MojaveError, type MojaveErrorCode } from "../errors.ts";
  * Why a Bitcoin node did not do what it was asked:
  * - `away`: it does not answer.
  * - `busy`: it has too much to do, or its provider limits our calls or fails.
+ * - `lost`: it has begun a long call, whose answer will not arrive.
  * - `starting`, `syncing`: it will answer later.
- * - `denied`: it refuses our credentials.
+ * - `denied`: it refuses our credentials, our address or a method.
  * - `foreign`: it has another chain than the rollup is on.
  * - `error`: it answered with an error, whose code is `rpcCode`.
  */
-export type BitcoinErrorKind = "away" | "busy" | "starting" | "syncing" | "denied" | "foreign" | "error";
+export type BitcoinErrorKind = "away" | "busy" | "lost" | "starting" | "syncing" | "denied" | "foreign" | "error";
 
 const CODES: Readonly<Record<BitcoinErrorKind, MojaveErrorCode>> = {
   away: "unreachable",
   busy: "unreachable",
+  lost: "unreachable",
   starting: "unreachable",
   syncing: "unreachable",
   denied: "config",
@@ -36,6 +38,13 @@ export class BitcoinError extends MojaveError {
 /** Whether the node has deleted the block that was asked for. */
 export const isPruned = (error: unknown): boolean =>
   error instanceof BitcoinError && error.message.includes("pruned data");
+
+export const prunedError = (height: number, cause: unknown): BitcoinError =>
+  new BitcoinError(
+    "error",
+    `The Bitcoin node no longer has block ${height} (pruned data). Set BITCOIN_URL to a node that has it.`,
+    { cause },
+  );
 
 /** Bitcoin Core's reasons for refusing a transaction, by what the sender can do about them. */
 const REFUSALS = [

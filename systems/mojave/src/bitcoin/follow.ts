@@ -57,9 +57,14 @@ export async function heightAt(bitcoin: BlockSource, time: number): Promise<numb
     if (!hash) throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height}.`);
     return height === 0 || timeOf(await bitcoin.block({ height, hash })) < time;
   };
-  let older = (await bitcoin.tip()).height;
+  const { height: tipHeight, pruneHeight = 0 } = await bitcoin.tip();
+  let older = tipHeight;
   let newer = older + 1;
-  for (let step = 1; !(await isOlder(older)); step *= 2) [older, newer] = [Math.max(0, older - step), older];
+  for (let step = 1; !(await isOlder(older)); step *= 2) {
+    // A step must not leap into pruned blocks while the answer may lie above them.
+    const lowest = older > pruneHeight ? pruneHeight : 0;
+    [older, newer] = [Math.max(lowest, older - step), older];
+  }
   while (newer - older > 1) {
     const middle = (older + newer) >> 1;
     if (await isOlder(middle)) older = middle;

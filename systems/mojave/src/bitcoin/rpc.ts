@@ -14,7 +14,10 @@ export interface BitcoinAddress {
   readonly timeoutMs?: number;
 }
 
-export type Call = (method: string, params: readonly unknown[], signal?: AbortSignal) => Promise<unknown>;
+/** By position, or by name. */
+type Params = readonly unknown[] | Readonly<Record<string, unknown>>;
+
+export type Call = (method: string, params: Params, signal?: AbortSignal) => Promise<unknown>;
 
 /** Enough for a block of four million bytes in hexadecimal. */
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
@@ -27,17 +30,20 @@ const OVERLOAD_CODES = [408, 429, -32005];
 const OVERLOAD_TEXT =
   /(rate|request).?limit|too many requests|quota|capacity|timed? ?out|try again|temporar|backend|upstream|^internal (server )?error/i;
 
-export function rpcOf({ url, credentials, timeoutMs = 30_000 }: BitcoinAddress): Call {
+export function rpcOf(
+  { url, credentials, timeoutMs = 30_000 }: BitcoinAddress,
+  mayRepeat: (error: BitcoinError) => boolean = () => true,
+): Call {
   const once: Call = async (method, params, signal) =>
     jsonRpc(url, { credentials: await credentials(), timeoutMs, maxResponseBytes: MAX_ANSWER_BYTES })
       .call(method, params, signal)
-      .catch((error: unknown) => Promise.reject(failureOf(url, error)));
+      .catch((error: unknown) => Promise.reject(failureOf(url, error, method)));
   return async (method, params, signal) => {
     for (const waitMs of RETRY_AFTER_MS) {
       try {
         return await once(method, params, signal);
       } catch (error) {
-        if (!isTransient(error) || signal?.aborted) throw error;
+        if (!isTransient(error) || !mayRepeat(error) || signal?.aborted) throw error;
         await pause(waitMs, undefined, signal && { signal });
       }
     }
@@ -45,7 +51,7 @@ export function rpcOf({ url, credentials, timeoutMs = 30_000 }: BitcoinAddress):
   };
 }
 
-const isTransient = (error: unknown): boolean =>
+const isTransient = (error: unknown): error is BitcoinError =>
   error instanceof BitcoinError && (error.kind === "away" || error.kind === "busy");
 
 /** Whether the same call may succeed later. Callers do without a method that is refused, so this must not look like that. */
@@ -56,9 +62,17 @@ function isOverload({ status = 0, rpcCode = 0, message, body }: JsonRpcError): b
   return !isOfNode && ((status === 500 && rpcCode >= 0) || OVERLOAD_TEXT.test(body || message));
 }
 
-export function failureOf(url: string, cause: unknown): BitcoinError {
+/** From version 32 on, Bitcoin Core closes a stranger's connection instead of answering with 403. */
+function hintForReset(error: unknown): string {
+  const { code } = ((error instanceof JsonRpcError && error.cause) || {}) as NodeJS.ErrnoException;
+  return code === "ECONNRESET" || code === "EPIPE" ? ". If it runs, add this machine's address to its rpcallowip." : "";
+}
+
+export function failureOf(url: string, cause: unknown, method = "a method"): BitcoinError {
   if (!(cause instanceof JsonRpcError) || cause.code === "unreachable")
-    return new BitcoinError("away", `No Bitcoin node answers at ${url}: ${messageOf(cause)}`, { cause });
+    return new BitcoinError("away", `No Bitcoin node answers at ${url}: ${messageOf(cause)}${hintForReset(cause)}`, {
+      cause,
+    });
   const { code, status, rpcCode, message } = cause;
   if (code === "too-large")
     return new BitcoinError("error", `The Bitcoin node's answer has more than ${MAX_ANSWER_BYTES} bytes.`);
@@ -68,14 +82,14 @@ export function failureOf(url: string, cause: unknown): BitcoinError {
       `The Bitcoin node at ${url} does not know this user and password. Compare them with its rpcauth, or name its cookie file.`,
     );
   if (isOverload(cause))
-    return new BitcoinError("busy", `The Bitcoin node at ${url} is too busy to answer: ${message}`);
+    return new BitcoinError("busy", `The Bitcoin node at ${url} is too busy to answer: ${message}`, { cause });
   if (status === 403)
     return new BitcoinError(
       "denied",
-      `The Bitcoin node at ${url} refuses this machine: add its address to rpcallowip.`,
+      `The Bitcoin node at ${url} refuses ${method}. Add that method to this user's rpcwhitelist, or this machine's address to rpcallowip.`,
     );
   if (rpcCode === undefined)
     return new BitcoinError("error", `${url} answered with HTTP status ${status}, but not as a Bitcoin node does.`);
   if (rpcCode === IN_WARMUP) return new BitcoinError("starting", `The Bitcoin node at ${url} is starting: ${message}`);
-  return new BitcoinError("error", message, { rpcCode });
+  return new BitcoinError("error", rpcCode === METHOD_NOT_FOUND ? `${message} (${method})` : message, { rpcCode });
 }

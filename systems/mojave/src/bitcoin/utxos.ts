@@ -3,6 +3,7 @@ import { type Bytes, fromHex } from "@coracle/evm";
 import type { Outpoint } from "./block.ts";
 import { BitcoinError } from "./errors.ts";
 import { type BitcoinAddress, rpcOf } from "./rpc.ts";
+import { runScan } from "./scan.ts";
 
 export interface Unspent extends Outpoint {
   readonly height: number;
@@ -21,9 +22,6 @@ type TxOut = {
   coinbase: boolean;
 };
 
-/** On the main network, a node needs minutes to go through all unspent outputs. */
-const SCAN_TIMEOUT_MS = 3_600_000;
-
 const satoshisOf = (btc: number): bigint => BigInt(Math.round(btc * 1e8));
 
 /** A node runs one scan at a time. */
@@ -36,9 +34,8 @@ export async function scanUnspent(
   scripts: readonly Bytes[],
   signal?: AbortSignal,
 ): Promise<readonly Unspent[]> {
-  const call = rpcOf({ ...address, timeoutMs: SCAN_TIMEOUT_MS });
   const descriptors = scripts.map((script) => `raw(${Buffer.from(script).toString("hex")})`);
-  const scan = (await call("scantxoutset", ["start", descriptors], signal)) as {
+  const scan = (await runScan(address, descriptors, signal)) as {
     success: boolean;
     unspents: Scanned[];
   };

@@ -3,7 +3,7 @@ import { pipeline } from "node:stream/promises";
 import type { PartFlags } from "@coracle/backup/member";
 import { writeOut } from "@coracle/base/terminal";
 import { type Command, Option } from "commander";
-import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
+import { ASSUME_CURRENT, BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import { MojaveError } from "../errors.ts";
 import { readBackup } from "../operator/client.ts";
 import { NETWORK } from "../options/common.ts";
@@ -40,7 +40,11 @@ export function addBackupCommands(root: Command): void {
     .option("--replace", "replaces the folder; keeps the old one if it may hold a key that the backup lacks")
     .action(async () => (await import("./restore.ts")).runRestore(restore.opts()));
   // For `coracle restore`, which can't reach the Bitcoin node itself.
-  const compare = addOptions(root.command("compare-backup", { hidden: true }), { ...NETWORK, ...BITCOIN_OPTIONS });
+  const compare = addOptions(root.command("compare-backup", { hidden: true }), {
+    ...NETWORK,
+    ...BITCOIN_OPTIONS,
+    ...ASSUME_CURRENT,
+  });
   compare.action(async () => (await import("./restore.ts")).runComparison(compare.opts()));
   addExportKeys(root);
   addScheduledBackups(root);

@@ -1,6 +1,6 @@
 /** The options of `mojave-sequencer restore`. */
 import { type ConfigOf, setting } from "@coracle/pod";
-import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
+import { ASSUME_CURRENT, BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import { NETWORK } from "../options/common.ts";
 import { DATADIR } from "../sequencer/settings.ts";
 
@@ -8,6 +8,7 @@ export const RESTORE_OPTIONS = {
   ...DATADIR,
   ...NETWORK,
   ...BITCOIN_OPTIONS,
+  ...ASSUME_CURRENT,
   catchUp: setting.boolean({
     placeholder: "<boolean>",
     env: "RESTORE_CATCH_UP",

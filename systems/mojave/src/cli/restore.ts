@@ -11,7 +11,8 @@ import { type RestoreOptions, replaceByBackup, restoreBackup } from "../backup/c
 import { type ComparisonRequest, decodeExcerpt } from "../backup/excerpt.ts";
 import { decodeBatch } from "../batch/batch.ts";
 import { bitcoinAddress, requireBitcoinAddress } from "../bitcoin/access.ts";
-import { type Bitcoin, connectBitcoin, findLag } from "../bitcoin/client.ts";
+import { type Bitcoin, connectBitcoin } from "../bitcoin/client.ts";
+import { CATCH_UP, findLag } from "../bitcoin/lag.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { readNetwork } from "../network/network.ts";
 import { configuredKey } from "../options/private-key.ts";
@@ -25,6 +26,9 @@ import type { RestoreSettings } from "./restore-options.ts";
 const BLOCK_FETCH_MS = 5000;
 
 const print = (line: string): void => writeOut(`${line}\n`);
+
+const lagOf = (settings: RestoreSettings) =>
+  findLag(requireBitcoinAddress(settings), settings["bitcoin.assumeCurrent"]);
 
 function refuse(cause: unknown): never {
   const reason = messageOf(cause).replace(/\.?$/, ".");
@@ -49,7 +53,7 @@ export async function runRestore(settings: RestoreSettings): Promise<void> {
         bitcoin,
         key,
         committedBatch: settings.committedBatch,
-        findLag: () => findLag(requireBitcoinAddress(settings)),
+        findLag: () => lagOf(settings),
         timeoutMs: settings.timeout * 1000,
         log: (line) => print(wantsJsonLines(process.env) ? progressLine(line) : line),
       },
@@ -97,11 +101,12 @@ export async function runComparison(settings: RestoreSettings): Promise<void> {
     hashAt: (height) => batches.find(({ last }) => last === height)?.hash,
   };
   const address = requireBitcoinAddress(settings);
-  const nodeLag = (await findLag(address)) && (await pause(BLOCK_FETCH_MS).then(() => findLag(address)));
+  const nodeLag = (await lagOf(settings)) && (await pause(BLOCK_FETCH_MS).then(() => lagOf(settings)));
   const found = await findCommitments(withProgress(connectBitcoin(address), print), backup);
-  const lag = nodeLag ?? missingCommitment(found, backup, request.committedBatch);
+  const missing = missingCommitment(found, backup, request.committedBatch);
+  const lag = nodeLag ?? (missing && `${missing}. ${CATCH_UP}`);
   const key = configuredKey(undefined, process.env);
   const given = [...(key ? [addressOfKey(key)] : []), ...(request.givenAccount ? [fromHex(request.givenAccount)] : [])];
-  const obstacle = lag && `The Bitcoin node may be behind: ${lag}. Let it catch up, or set BITCOIN_URL to another.`;
+  const obstacle = lag && `The Bitcoin node may be behind: ${lag}.`;
   print(JSON.stringify({ ...compare(found.reader, backup, given), ...(obstacle && { obstacle }) }));
 }

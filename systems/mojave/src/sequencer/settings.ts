@@ -1,6 +1,6 @@
 /** All settings of `mojave-sequencer`. */
 import { type ConfigOf, setting } from "@coracle/pod";
-import { BITCOIN_OPTIONS } from "../bitcoin/access.ts";
+import { ASSUME_CURRENT, BITCOIN_OPTIONS } from "../bitcoin/access.ts";
 import {
   defaultDir,
   HEALTH_OPTIONS,
@@ -131,6 +131,7 @@ export const SEQUENCER_OPTIONS = {
     default: "http://127.0.0.1:3900",
   }),
   ...BITCOIN_OPTIONS,
+  ...ASSUME_CURRENT,
   ...SETTLEMENT_OPTIONS,
   ...CUSTODY,
   ...SIGNER_URLS,

@@ -3,8 +3,8 @@
 import { fromHex } from "@coracle/evm";
 import { type Logger, podIdentity } from "@coracle/pod";
 import { bitcoinAddress } from "../bitcoin/access.ts";
-import { connectBitcoin, findLag, newestBlockTime } from "../bitcoin/client.ts";
-import { scanUnspent } from "../bitcoin/utxos.ts";
+import { connectBitcoin, newestBlockTime } from "../bitcoin/client.ts";
+import { findLag } from "../bitcoin/lag.ts";
 import { connectSigner } from "../custody/client.ts";
 import { checkCustody, scriptsOf } from "../custody/setting.ts";
 import { createSignerCheck } from "../custody/signer-check.ts";
@@ -23,6 +23,7 @@ import { readSecret } from "../options/token.ts";
 import { proofTask } from "../prover/task.ts";
 import { createBacklogTask } from "../settlement/backlog.ts";
 import { createCommitter } from "../settlement/committer.ts";
+import { boundedScan, skippedScan } from "../settlement/earlier-rollup.ts";
 import { createDataFeeTask } from "../settlement/fees.ts";
 import { createTestCoins } from "../settlement/test-coins.ts";
 import { createBlockProducer } from "./block-producer.ts";
@@ -109,14 +110,15 @@ function bitcoinTasks({ sequencer, settings, network, logger }: TaskSources): re
   const bitcoin = connectBitcoin(address);
   const { gate } = sequencer;
   const { "bitcoin.confirmations": confirmations, "bitcoin.maxFeeRate": maxFeeRate } = settings;
+  const nodeLag = () => findLag(address, settings["bitcoin.assumeCurrent"]);
   return [
     createTestCoins(address),
     createCommitter({
-      ...{ bitcoin, confirmations, maxFeeRate, gate, findLag: () => findLag(address), site: currentSite() },
-      unspentAt: (scripts, signal) => scanUnspent(address, scripts, signal),
+      ...{ bitcoin, confirmations, maxFeeRate, gate, findLag: nodeLag, site: currentSite() },
+      unspentAt: settings["bitcoin.skipScan"] ? skippedScan(logger) : boundedScan(address),
       vaults: scriptsOf(settings.custody).map((script) => fromHex(script)),
     }),
-    createForcedTask(bitcoin, undefined, gate, () => findLag(address)),
+    createForcedTask(bitcoin, undefined, gate, nodeLag),
     createSignerCheck(settings["signer.urls"] ?? []),
     createCustodyBridge({
       ...custodyOf(settings),

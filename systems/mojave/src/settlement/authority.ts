@@ -17,6 +17,7 @@ import { NAMESPACE, targetOf } from "../names.ts";
 import { recordNames, textIn } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import { orderIn, type ReplaceOrder } from "../records/stop.ts";
+import type { Commitment } from "./commitment.ts";
 
 /** A commitment, or a transaction that may be one, that these sequencers have not made. */
 export interface ForeignCommitment {
@@ -25,6 +26,23 @@ export interface ForeignCommitment {
   /** Of its last block. Undefined if the Bitcoin node does not show the transactions in its mempool. */
   readonly height?: bigint;
   readonly isMined: boolean;
+  /** What its transaction in the mempool reveals. */
+  readonly reveal?: Commitment;
+}
+
+export interface BranchContents {
+  readonly transactions: number;
+  /** Those of the transactions that are sent to the withdrawal contract. */
+  readonly withdrawals: number;
+  readonly credits: number;
+}
+
+/** What this disk and the foreign commitments have after the last block that they are known to share. */
+export interface Branches {
+  readonly commonHeight: bigint;
+  readonly own: BranchContents;
+  /** Undefined unless all their data could be read. They may then share later blocks too. */
+  readonly foreign: BranchContents | undefined;
 }
 
 /** Stands for the commitments of a rollup whose key is unknown, and whose coins are in the vault. */
@@ -47,6 +65,8 @@ export interface AuthorityFacts {
   /** Whether Bitcoin has a rotation of the key that the records lack. */
   readonly lacksRotation: boolean;
   readonly site: Site | undefined;
+  /** Changes only the advice. */
+  readonly branches?: Branches | undefined;
 }
 
 /** An open order may get into a volume snapshot, so it must expire. */
@@ -98,7 +118,8 @@ export const changesOfRestore = (isForced: boolean, nowMs: number): readonly Rec
 export const locationOf = ({ namespace, lease }: Pick<Site, "namespace" | "lease">): string => `${namespace}/${lease}`;
 
 /** Why the sequencers must stop, and what to do. Undefined if they may go on. */
-export function decideStop({ records, height, foreign, lacksRotation, site }: AuthorityFacts): string | undefined {
+export function decideStop(facts: AuthorityFacts): string | undefined {
+  const { records, foreign, lacksRotation, site } = facts;
   if (lacksRotation) return MISSED_ROTATION;
   const lacked = foreign.filter((each) => !mayReplace(records, each));
   const recordedAt = textIn(records, recordNames.location);
@@ -108,7 +129,7 @@ export function decideStop({ records, height, foreign, lacksRotation, site }: Au
     { store: ROLLUP, position: 0, holds: lacked.map(({ id }) => id), location: recordedAt },
   );
   if (verdict.kind === "same") return undefined;
-  if (lacked[0]) return lackText(lacked[0], height, records.get(recordNames.settlement) === undefined, site);
+  if (lacked[0]) return lackText(lacked[0], facts);
   return `These disks are from the sequencers with the Lease ${recordedAt}. ${NOTHING_MADE} If those still run, this is a copy: remove it, or run it without BITCOIN_URL. If they are gone for good, run: ${commandAt(site)} confirm-move`;
 }
 
@@ -119,11 +140,12 @@ export const restoreAt = (site: Site | undefined): string =>
 const commandAt = (site: Site | undefined): string =>
   `${site ? `kubectl exec -n ${site.namespace} ${site.pod} -- ` : ""}mojave-sequencer`;
 
-function lackText(foreign: ForeignCommitment, ownHeight: bigint, isNew: boolean, site: Site | undefined): string {
+function lackText(foreign: ForeignCommitment, facts: AuthorityFacts): string {
+  const { records, height: ownHeight, site, branches } = facts;
   const { height, isMined } = foreign;
   const where = isMined ? "Bitcoin" : "Bitcoin's mempool";
   // Records without a ledger are of a rollup that began anew, or are from its very first seconds.
-  if (isNew) {
+  if (!records.get(recordNames.settlement)) {
     const restore = site ? `run ${restoreAt(site)}, or without a backup ` : "";
     const trace =
       foreign === USED_VAULT
@@ -135,7 +157,37 @@ function lackText(foreign: ForeignCommitment, ownHeight: bigint, isNew: boolean,
     height === undefined
       ? `${where} has a transaction of the committer that these sequencers have not made`
       : `${where} has a commitment to ${height > ownHeight ? `block ${height}, and this disk ends at ${ownHeight}` : `another block ${height} than this disk has`}`;
-  return `${found}: the disk is old, or another copy of the rollup runs. ${NOTHING_MADE} If another copy runs, remove this one. Otherwise ${restoreAdvice(site)}`;
+  return `${found}: the disk is old, or another copy of the rollup runs. ${NOTHING_MADE} ${branchesText(branches)} ${branchAdvice(facts)}`;
+}
+
+function branchesText(branches: Branches | undefined): string {
+  if (!branches) return "What each side has is not known.";
+  const { commonHeight, own, foreign } = branches;
+  const other = foreign ? `the commitments have ${contentsText(foreign)}` : "what the commitments have can't be read";
+  return `After block ${commonHeight}, this disk has ${contentsText(own)}; ${other}.`;
+}
+
+const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+const contentsText = ({ transactions, withdrawals, credits }: BranchContents): string =>
+  `${plural(transactions, "transaction")} (${plural(withdrawals, "withdrawal")}) and ${plural(credits, "credit")}`;
+
+/** Advises giving up a side only if it is known to have no transaction. Credits don't count: the other side makes them too. */
+function branchAdvice({ branches, height, site }: AuthorityFacts): string {
+  const keepOwn = `stop the other copy for good, run ${commandAt(site)} replace-commitments --force, and empty the chains (not the keys) of the signers and nodes that then ask for it`;
+  // A restore only adds blocks, so it refuses a backup of a disk that has gone another way.
+  const keepForeign =
+    branches?.foreign && branches.commonHeight < height
+      ? `restore a backup that ends at block ${branches.commonHeight} or earlier, or see mojave-sequencer rebuild --help.`
+      : restoreAdvice(site);
+  // Production still has what no block shows: waiting transactions, and the deposit addresses that it has given out.
+  if (branches?.own.transactions === 0 && branches.foreign?.transactions === 0)
+    return `If two copies run, keep the one that users reach. To keep this one, ${keepOwn}. If this disk is merely old, ${keepForeign}`;
+  if (branches?.own.transactions === 0)
+    return `If users reach another copy, remove this one. If that is gone, ${keepForeign}`;
+  if (branches?.foreign?.transactions === 0)
+    return `Keep this disk. Check that the other copy has taken no transactions since its commitment. Then ${keepOwn}.`;
+  return `Giving up either side may lose transactions, so back up both, and find out which one users have used. If it is this disk, ${keepOwn}. If it is the other, and that no longer runs, ${keepForeign}`;
 }
 
 /** How to add the blocks that only Bitcoin has. It ends in a command. */

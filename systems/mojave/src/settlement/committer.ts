@@ -33,7 +33,7 @@ export interface CommitterOptions {
   readonly pollMs?: number;
   /** Is told once Bitcoin has been read. */
   readonly gate?: BitcoinGate | undefined;
-  /** Says why the node may lack the newest blocks. Asked only while the gate is closed. */
+  /** Says why the node may lack the newest blocks, and what to do. Asked only while the gate is closed. */
   readonly findLag?: (() => Promise<string | undefined>) | undefined;
   readonly site?: Site | undefined;
   /** Searches the node's unspent outputs for an earlier rollup with the same key, or with one of the `vaults`. */
@@ -79,7 +79,7 @@ export function createCommitter(options: CommitterOptions): LeaderTask {
         const replaced = textIn(term.records, recordNames.replaced);
         if (replaced) return replaced;
         const lag = gate && !gate.isOpen && (await findLag?.());
-        if (lag) return `The Bitcoin node may be behind: ${lag}. Let it catch up, or set BITCOIN_URL to another.`;
+        if (lag) return `The Bitcoin node may be behind: ${lag}.`;
         if (!submitter?.isCurrent) {
           const { chain } = await bitcoin.tip();
           submitter = new CommitmentSubmitter(term, bitcoin, walletOf(term, chain), { ...submitterOptions, unspentAt });

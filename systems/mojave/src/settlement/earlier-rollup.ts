@@ -7,14 +7,15 @@
  */
 import { type Address, areEqual, type Bytes, type ChainReader, EMPTY } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
-import { eachTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError, isPruned } from "../bitcoin/errors.ts";
-import type { Unspent } from "../bitcoin/utxos.ts";
+import type { BitcoinAddress } from "../bitcoin/rpc.ts";
+import { scanUnspent, type Unspent } from "../bitcoin/utxos.ts";
 import { accountAt } from "../leader/key-history.ts";
 import { type ForeignCommitment, foreignTo, USED_VAULT } from "./authority.ts";
-import { commitmentIn, type FoundCommitment } from "./commitment.ts";
+import type { FoundCommitment } from "./commitment.ts";
 import { type Coin, MAX_COINS } from "./ledger.ts";
+import { readReveal } from "./reveal.ts";
 
 export interface EarlierRollupSources {
   readonly bitcoin: Pick<Bitcoin, "hashAt" | "block">;
@@ -35,7 +36,8 @@ type Output = Pick<Coin, "txid" | "index" | "height" | "value">;
 
 /** Bitcoin Core's answers while another scan runs, and if it is shut down during this one. */
 const TRANSIENT_RPC_CODES = [-8, -9];
-const UNSEEN = "an earlier rollup with this key or vault may go unseen";
+const MAX_LOST_SCANS = 2;
+export const UNSEEN = "an earlier rollup with this key or vault may go unseen";
 
 /** Rejects with BitcoinError if a later attempt may succeed. */
 export async function findEarlierRollup(sources: EarlierRollupSources): Promise<readonly ForeignCommitment[]> {
@@ -68,6 +70,27 @@ async function scan({ unspentAt, wallet, vaults, logger }: EarlierRollupSources)
   }
 }
 
+/** Each scan costs the node minutes, so none follows once a gateway has shown that it lets no result through. */
+export function boundedScan(address: BitcoinAddress) {
+  const lost: BitcoinError[] = [];
+  return async (scripts: readonly Bytes[], signal?: AbortSignal): Promise<readonly Unspent[]> => {
+    if (lost.length >= MAX_LOST_SCANS)
+      throw new BitcoinError(
+        "lost",
+        `The search for an earlier rollup was given up after ${lost.length} attempts. ${lost.at(-1)?.message} Then restart the sequencers. If no rollup has ever had this key or vault, you may set BITCOIN_SKIP_SCAN=true instead.`,
+      );
+    return scanUnspent(address, scripts, signal).catch((error: unknown) => {
+      if (error instanceof BitcoinError && error.kind === "lost") lost.push(error);
+      throw error;
+    });
+  };
+}
+
+export const skippedScan = (logger: Pick<Logger, "warn">) => async (): Promise<readonly Unspent[]> => {
+  logger.warn(`${UNSEEN}, because BITCOIN_SKIP_SCAN is set`);
+  return [];
+};
+
 const isTransient = ({ code, rpcCode = 0 }: BitcoinError): boolean =>
   code === "unreachable" || TRANSIENT_RPC_CODES.includes(rpcCode);
 
@@ -75,11 +98,8 @@ async function commitmentOf(
   { bitcoin, logger }: EarlierRollupSources,
   { txid, height }: Output,
 ): Promise<FoundCommitment | undefined> {
-  const hash = await bitcoin.hashAt(height);
-  if (!hash) throw new BitcoinError("syncing", `The Bitcoin node no longer has a block at height ${height}.`);
   try {
-    for (const { id, inputs } of eachTransaction(await bitcoin.block({ height, hash })))
-      if (id === txid) return commitmentIn(inputs[0]?.witness ?? []);
+    return await readReveal(bitcoin, { txid, height });
   } catch (error) {
     if (!isPruned(error)) throw error;
     logger.warn(`${UNSEEN}, because the Bitcoin node has pruned a block that pays the committer`, { height });

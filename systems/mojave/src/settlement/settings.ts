@@ -50,6 +50,12 @@ export const SETTLEMENT_OPTIONS = {
     min: 1,
     max: 2 ** 30,
   }),
+  "bitcoin.skipScan": setting.boolean({
+    placeholder: "<boolean>",
+    env: "BITCOIN_SKIP_SCAN",
+    help: "begin a new rollup without searching Bitcoin's unspent outputs for an earlier one with its key or vault",
+    default: false,
+  }),
   dataFeePercent: setting.integer({
     placeholder: "<percent>",
     env: "DATA_FEE_PERCENT",

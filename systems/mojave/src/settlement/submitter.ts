@@ -6,7 +6,7 @@
 import { addressOfKey, type Bytes } from "@coracle/evm";
 import { hasBatch } from "../batch/batch.ts";
 import { type Bitcoin, type BitcoinTip, TEST_CHAINS } from "../bitcoin/client.ts";
-import { BitcoinError, refusalKind } from "../bitcoin/errors.ts";
+import { BitcoinError, isPruned, refusalKind } from "../bitcoin/errors.ts";
 import { nextBlocks, startLocator } from "../bitcoin/follow.ts";
 import { packageOf, rateOf } from "../fees/rate.ts";
 import {
@@ -24,6 +24,8 @@ import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames, textIn } from "../records/names.ts";
 import {
+  type AuthorityFacts,
+  type Branches,
   bindOrder,
   decideStop,
   type ForeignCommitment,
@@ -32,10 +34,11 @@ import {
   mayReplace,
   type Site,
 } from "./authority.ts";
+import { compareBranches } from "./branches.ts";
 import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
 import { type Decision, decide, endsWithCommit, type Refusal, type SignDecision } from "./decide.ts";
-import { type EarlierRollupSources, findEarlierRollup } from "./earlier-rollup.ts";
+import { type EarlierRollupSources, findEarlierRollup, UNSEEN } from "./earlier-rollup.ts";
 import {
   type CommitterLedger,
   decodeLedger,
@@ -97,6 +100,8 @@ export class CommitmentSubmitter {
   #ledger: CommitterLedger | undefined;
   #lastRecorded: CommitterLedger | undefined;
   #earlierRollup: readonly ForeignCommitment[] | undefined;
+  /** The last comparison with foreign commitments, and the ends of both sides at that time. */
+  #compared: { readonly ends: string; readonly branches: Branches | undefined } | undefined;
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
@@ -226,13 +231,26 @@ export class CommitmentSubmitter {
     if (bound[0]?.[1]) logger.warn("commitments on Bitcoin will be replaced, as an operator has ordered");
     const foreign = [...this.#foreignAt(ledger.minedTransactions.at(-1)), ...others];
     const lacksRotation = this.#lacksRotation(ledger);
-    const stop = decideStop({ records, height: chain.head.number, foreign, lacksRotation, site });
+    const stop = await this.#whyStop(ledger, { records, height: chain.head.number, foreign, lacksRotation, site });
     if (!stop && ledger !== this.#lastRecorded) await this.#recordLedger(ledger);
     if (!stop && site && !records.get(recordNames.location))
       await record([[recordNames.location, Buffer.from(locationOf(site))]]);
     if (stop !== textIn(records, recordNames.stopped))
       await record([[recordNames.stopped, stop ? Buffer.from(stop) : undefined]]);
     return stop;
+  }
+
+  async #whyStop(ledger: CommitterLedger, facts: AuthorityFacts): Promise<string | undefined> {
+    const [{ records, record, chain, signal }, { foreign }] = [this.#term, facts];
+    const stop = decideStop(facts);
+    if (!stop || foreign.length === 0 || !records.get(recordNames.settlement)) return stop;
+    // The comparison takes time and may fail, so the blocks stop first.
+    if (!records.get(recordNames.stopped)) await record([[recordNames.stopped, Buffer.from(stop)]]);
+    const height = chain.head.number;
+    const ends = [height, ledger.minedTransactions.at(-1)?.txid, ...foreign.map(({ id }) => id)].join();
+    const sources = { bitcoin: this.#bitcoin, chain: chain.reader, height, records, ledger, foreign, signal };
+    if (this.#compared?.ends !== ends) this.#compared = { ends, branches: await compareBranches(sources) };
+    return decideStop({ ...facts, height, branches: this.#compared.branches });
   }
 
   /**
@@ -243,7 +261,11 @@ export class CommitmentSubmitter {
     const isFirst = !this.#term.records.get(recordNames.settlement);
     let ledger = this.#ledger ?? (await this.#recordedLedger());
     for (;;) {
-      const step = await nextBlocks(this.#bitcoin, ledger.locator);
+      const step = await nextBlocks(this.#bitcoin, ledger.locator).catch((error: unknown) => {
+        // The node has pruned more since the first reading began, so the next round begins higher.
+        if (isFirst && isPruned(error)) this.#ledger = undefined;
+        throw error;
+      });
       if (step.blocks.length === 0 && step.undoneAbove === undefined) break;
       if (step.undoneAbove !== undefined)
         this.#term.logger.warn("Bitcoin was reorganised", { from: step.undoneAbove + 1, was: heightOf(ledger) });
@@ -264,8 +286,13 @@ export class CommitmentSubmitter {
     const recorded = this.#term.records.get(recordNames.settlement);
     this.#lastRecorded = recorded && { ...decodeLedger(recorded), confirmations };
     if (this.#lastRecorded) return this.#lastRecorded;
-    const { chain, height } = await this.#bitcoin.tip();
-    const from = this.#options.fromHeight ?? height - FIRST_SCAN_BLOCKS;
+    const { chain, height, pruneHeight = 0 } = await this.#bitcoin.tip();
+    const wanted = Math.max(1, this.#options.fromHeight ?? height - FIRST_SCAN_BLOCKS);
+    const from = Math.max(wanted, pruneHeight);
+    if (from > wanted)
+      this.#term.logger.warn(`${UNSEEN}, as may older coins of the committer, because the Bitcoin node is pruned`, {
+        from,
+      });
     return { chain, confirmations, locator: await startLocator(this.#bitcoin, from), coins: [], minedTransactions: [] };
   }
 

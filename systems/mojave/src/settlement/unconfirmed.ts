@@ -1,11 +1,11 @@
 /** Finds the commitments in Bitcoin's mempool that another copy of the rollup has sent, or sequencers whose disks are lost. */
 import type { ChainReader } from "@coracle/evm";
-import { type Batch, hasBatch } from "../batch/batch.ts";
+import { hasBatch } from "../batch/batch.ts";
 import { type Outpoint, outpointOf, readTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Records } from "../records/records.ts";
 import { type ForeignCommitment, foreignTo } from "./authority.ts";
-import { commitmentIn } from "./commitment.ts";
+import { type Commitment, commitmentIn } from "./commitment.ts";
 import type { CommitterLedger } from "./ledger.ts";
 
 export interface UnconfirmedSources {
@@ -31,24 +31,30 @@ export async function foreignInMempool(sources: UnconfirmedSources): Promise<rea
   const last = ledger.minedTransactions.at(-1);
   const coins = ledger.coins.filter(({ spentAt }) => !spentAt).slice(0, FIRST_COINS);
   for (const start of last ? [{ txid: last.txid, index: 0 }] : coins) {
-    const batches = await batchesAfter(bitcoin, start);
-    if (batches)
-      return batches.flatMap((batch) => (hasBatch(records, batch) ? [] : (foreignTo(chain, batch, false) ?? [])));
+    const reveals = await revealsAfter(bitcoin, start);
+    if (reveals)
+      return reveals.flatMap((reveal) => {
+        const foreign = !hasBatch(records, reveal.batch) && foreignTo(chain, reveal.batch, false);
+        return foreign ? { ...foreign, reveal } : [];
+      });
     if (last && !hasSigned) return [{ id: outpointOf(start), isMined: false }];
   }
   return [];
 }
 
-/** The batches in the unconfirmed transactions that follow this output. Undefined if the node shows no such transaction. */
-async function batchesAfter(bitcoin: UnconfirmedSources["bitcoin"], start: Outpoint): Promise<Batch[] | undefined> {
-  const batches: Batch[] = [];
+/** The commitments in the unconfirmed transactions that follow this output. Undefined if the node shows none. */
+async function revealsAfter(
+  bitcoin: UnconfirmedSources["bitcoin"],
+  start: Outpoint,
+): Promise<Commitment[] | undefined> {
+  const reveals: Commitment[] = [];
   for (let depth = 0, outpoint = start; depth < MAX_DEPTH; depth++) {
     const spender = await bitcoin.mempoolSpender(outpoint);
-    if (!spender) return depth === 0 ? undefined : batches;
+    if (!spender) return depth === 0 ? undefined : reveals;
     const { id, inputs } = readTransaction(spender.raw);
     const commitment = commitmentIn(inputs[0]?.witness ?? []);
-    if (commitment) batches.push(commitment.batch);
+    if (commitment) reveals.push(commitment);
     outpoint = { txid: id, index: 0 };
   }
-  return batches;
+  return reveals;
 }

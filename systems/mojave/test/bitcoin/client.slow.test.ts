@@ -1,9 +1,10 @@
 import { createServer } from "node:http";
 import { afterAll, describe, expect, it } from "vitest";
 import { containsBytes, transactionsOf } from "../../src/bitcoin/block.ts";
-import { connectBitcoin, findLag } from "../../src/bitcoin/client.ts";
+import { connectBitcoin } from "../../src/bitcoin/client.ts";
 import { decodeLocator, encodeLocator, nextBlocks, startLocator } from "../../src/bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
+import { findLag } from "../../src/bitcoin/lag.ts";
 import { startBitcoin } from "../support/bitcoin-node.ts";
 
 const key = bitcoinKey(new Uint8Array(32).fill(1), "deposits");
@@ -112,9 +113,9 @@ describe("the Bitcoin RPC client, when a call fails,", () => {
     [{}, { result: 8 }, undefined],
     [{}, { error: { code: -32601, message: "Method not found" } }, undefined],
     [{ chain: "regtest", time: 1e9 }, { result: 0 }, undefined],
-    [{ headers: 6 }, { result: 8 }, "it has 5 of 6 blocks"],
+    [{ headers: 6 }, { result: 8 }, expect.stringContaining("it has 5 of 6 blocks")],
     [{ time: Date.now() / 1000 - 7200 }, { result: 8 }, expect.stringContaining("minutes old")],
-    [{}, { result: 0 }, "it has no peers"],
+    [{}, { result: 0 }, expect.stringContaining("it has no peers")],
   ])("finds out whether a node lags (%#)", async (fields, peers, lag) => {
     const result = { ...running, headers: 5, time: Date.now() / 1000, ...fields };
     await answering(200, [{ result }, peers], async (_, address) => expect(await findLag(address)).toEqual(lag));

@@ -1,10 +1,11 @@
-/** Runs the Bitcoin node of systems/blockchain as a process of its own, on a regtest chain. */
+/** Runs the Bitcoin node of systems/blockchain, or a real one, as a process of its own, on a regtest chain. */
 import { spawn } from "node:child_process";
+import { createHmac, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, ownProgram, until } from "@coracle/testing";
+import { freePort, ownProgram, root, startBitcoind, until } from "@coracle/testing";
 import { bitcoinAddress } from "../../src/bitcoin/access.ts";
 import { connectBitcoin } from "../../src/bitcoin/client.ts";
 import { rpcOf } from "../../src/bitcoin/rpc.ts";
@@ -27,13 +28,11 @@ export async function startBitcoin() {
     "bitcoin.url": `http://127.0.0.1:${port}`,
     "bitcoin.cookie": join(dir, "data", "blocks", ".cookie"),
   };
-  const address = bitcoinAddress(settings);
-  const call = rpcOf(address);
-  const request = (method, ...params) => call(method, params);
+  const client = clientOf(settings);
   await until(
     async () => {
       if (child.exitCode !== null) throw new TypeError(`The Bitcoin node ended with ${child.exitCode}`);
-      return (await request("getblockcount").catch(() => undefined)) !== undefined;
+      return (await client.ask("getblockcount").catch(() => undefined)) !== undefined;
     },
     "the Bitcoin node",
     120_000,
@@ -43,6 +42,32 @@ export async function startBitcoin() {
     child.kill("SIGTERM");
     await once(child, "exit");
   };
+  return {
+    ...client,
+    loginOf: (_user: string) => ({ BITCOIN_COOKIE_FILE: settings["bitcoin.cookie"] }),
+    async stop() {
+      await end();
+      await rm(dir, { recursive: true, force: true });
+    },
+  };
+}
+
+/** The node that BITCOIND names. It has a user for each program, with the whitelist from the guide. */
+export async function startRealBitcoin(flags: readonly string[] = []) {
+  const guide = await readFile(join(root, "docs/guides/mojave-bitcoin-node.md"), "utf8");
+  const whitelists = guide.match(/^rpcwhitelist.*/gm).map((line) => `-${line}`);
+  const password = randomUUID();
+  const hash = createHmac("sha256", "salt").update(password).digest("hex");
+  const users = ["node", "signer", "sequencer"].map((user) => `-rpcauth=${user}:salt$${hash}`);
+  const { url, cookieFile, isKnots, stop } = await startBitcoind([...users, ...whitelists, ...flags]);
+  const loginOf = (user: string) => ({ BITCOIN_USER: user, BITCOIN_PASSWORD: password });
+  return { ...clientOf({ "bitcoin.url": url, "bitcoin.cookie": cookieFile }), loginOf, isKnots, stop };
+}
+
+function clientOf(settings) {
+  const address = bitcoinAddress(settings);
+  const call = rpcOf(address);
+  const request = (method, ...params) => call(method, params);
   return {
     address,
     settings,
@@ -60,10 +85,6 @@ export async function startBitcoin() {
       const height = await request("getblockcount");
       await request("invalidateblock", await request("getblockhash", height - depth + 1));
       for (let block = 0; block <= depth; block++) await request("generateblock", `addr(${NOBODY})`, []);
-    },
-    async stop() {
-      await end();
-      await rm(dir, { recursive: true, force: true });
     },
   };
 }

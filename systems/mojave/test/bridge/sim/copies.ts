@@ -61,7 +61,7 @@ function start(disk: Disk, bitcoin, quorum: Quorum | undefined) {
   const { records } = rollup;
   const chain = {
     subscribe: () => undefined,
-    reader: { chainId: ROLLUP.chainId, hashAt: (height) => hashes[Number(height)] },
+    reader: { chainId: ROLLUP.chainId, hashAt: (height) => hashes[Number(height)], block: () => undefined },
     get head() {
       return { number: rollup.height };
     },
