@@ -125,7 +125,10 @@ function memberOf(set: StatefulSet, pod: Pod, reports: readonly Report[], { obse
     health,
     isReady: isPodReady(pod),
     suspectedBy,
-    isReturning: ["unready", "stopped"].includes(health) && reports.some(({ passing }) => passing.includes(uid)),
+    // A dead guard's report may be of an earlier return.
+    isReturning:
+      ["unready", "stopped"].includes(health) &&
+      reports.some(({ passing, atMs }) => passing.includes(uid) && atMs >= downSinceMs),
     passesOwnProbe: observer?.probes.get(uid)?.isPassing ?? false,
     hasFailed: restartCount > 0 || /Err|BackOff|Invalid/.test(state?.waiting?.reason ?? ""),
     wasNeverReady: downSinceMs <= Date.parse(pod.status?.startTime ?? creationTimestamp),
