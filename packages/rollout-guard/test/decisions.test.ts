@@ -193,6 +193,29 @@ describe("a shard's StatefulSet", () => {
     expect([plan({ INSTALLED_SHARDS: "2" }, NOW), plan({}, NOW)]).toEqual([[], []]);
   });
 
+  describe("under Argo CD", () => {
+    const tracked = { "argocd.argoproj.io/tracking-id": "a", "argocd.argoproj.io/sync-options": "Prune=false" };
+    const kept = { "helm.sh/resource-policy": "keep" };
+    const plan = (annotations: object, INSTALLED_SHARDS = "2", ownerReferences: object[] = []) => {
+      const metadata = { annotations: { ...tracked, ...annotations }, ownerReferences };
+      const [first, set] = [setOf("H", { metadata: { uid: "first" } }), setOf("H", { name: "s-shard-1", metadata })];
+      return planShard(first, set, shardStateOf(lease("6"), { INSTALLED_SHARDS }), NOW);
+    };
+    const patched = (metadata: object) => [{ patch: { metadata } }];
+
+    it("has an owner only while Git lacks it", () => {
+      expect([plan({}), plan({}, "2", [{ uid: "another" }])]).toEqual([[], []]);
+      expect(plan(kept, "1")).toMatchObject(patched({ ownerReferences: [{ uid: "first" }] }));
+      expect(plan(kept)).toMatchObject(patched({ annotations: { "helm.sh/resource-policy": null } }));
+      expect(plan({}, "2", [{ uid: "first" }])).toMatchObject(patched({ ownerReferences: null }));
+    });
+
+    it.each([{ "meta.helm.sh/release-name": "s" }, { "argocd.argoproj.io/sync-options": "" }])(
+      "is still kept with %j",
+      (annotations) => expect(plan(annotations)).toMatchObject(patched({ annotations: kept })),
+    );
+  });
+
   it("goes with the first one, unless its PVCs would go too", () => {
     const plan = (whenDeleted: string) => {
       const set = setOf("HHH", { name: "s-shard-1", spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } } });

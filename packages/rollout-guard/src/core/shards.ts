@@ -42,20 +42,40 @@ const RESOURCE_POLICY = "helm.sh/resource-policy";
 const canBeOwned = ({ object }: MemberSet, { installed }: ShardState): boolean =>
   Number.isFinite(installed) && object.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== "Delete";
 
+/**
+ * Such a shard needs neither that annotation nor an owner. And Argo CD takes an object with an owner for a child, whose
+ * changes don't renew the Application's health.
+ */
+function isKeptByArgoCd({ object }: MemberSet): boolean {
+  const { annotations = {}, managedFields = [] } = object.metadata ?? {};
+  // Before 3.0, it tracks by a label that the chart sets too.
+  const isTracked =
+    "argocd.argoproj.io/tracking-id" in annotations ||
+    managedFields.some(({ manager }) => manager === "argocd-controller");
+  const isSpared = annotations["argocd.argoproj.io/sync-options"]?.includes("Prune=false") ?? false;
+  return isTracked && isSpared && !("meta.helm.sh/release-name" in annotations);
+}
+
+const patchMetadata = (set: MemberSet, metadata: object): Action[] => [{ do: "patch", set, patch: { metadata } }];
+
 /** `unchangedMs`: for how long the state has been the same. */
 export function planShard(first: MemberSet, set: MemberSet, state: ShardState, unchangedMs: number): Action[] {
   const shard = shardOfStatefulSet(first.name, set.name);
   if (!shard) return [];
-  const { annotations, ownerReferences } = set.object.metadata ?? {};
+  const { annotations, ownerReferences = [] } = set.object.metadata ?? {};
   const [isNeeded, isInstalled] = [shard < state.needed, shard < state.installed];
-  if (isNeeded !== (annotations?.[RESOURCE_POLICY] === "keep"))
-    return [
-      { do: "patch", set, patch: { metadata: { annotations: { [RESOURCE_POLICY]: isNeeded ? "keep" : null } } } },
-    ];
-  if (!ownerReferences?.length && (!isInstalled || canBeOwned(set, state))) {
+  const isLeftToArgoCd = isInstalled && isKeptByArgoCd(set);
+  const shouldKeep = isNeeded && !isLeftToArgoCd;
+  if (shouldKeep !== (annotations?.[RESOURCE_POLICY] === "keep"))
+    return patchMetadata(set, { annotations: { [RESOURCE_POLICY]: shouldKeep ? "keep" : null } });
+  if (isLeftToArgoCd) {
+    const isOwnedByFirst = ownerReferences.length === 1 && ownerReferences[0]?.uid === first.object.metadata?.uid;
+    return isOwnedByFirst ? patchMetadata(set, { ownerReferences: null }) : [];
+  }
+  if (ownerReferences.length === 0 && (!isInstalled || canBeOwned(set, state))) {
     // So it goes with the first StatefulSet, even if the uninstall spares it or no longer knows it.
     const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: first.name, uid: first.object.metadata?.uid };
-    return [{ do: "patch", set, patch: { metadata: { ownerReferences: [owner] } } }];
+    return patchMetadata(set, { ownerReferences: [owner] });
   }
   if (isInstalled) return [];
   if (isNeeded || unchangedMs < SETTLE_MS) {
