@@ -1,13 +1,13 @@
 /** Has the signers pay the settled withdrawals, without any sequencer. It needs no key and no coins. */
 import { fromHex } from "@coracle/evm";
 import { RawTx } from "@scure/btc-signer";
-import { readTransaction } from "../bitcoin/block.ts";
+import { type BitcoinTransaction, readTransaction } from "../bitcoin/block.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { witnessOf } from "../custody/inputs.ts";
 import { printable } from "../custody/protocol.ts";
 import { MojaveError, messageOf } from "../errors.ts";
-import type { ExitPlan } from "./protocol.ts";
-import { agreedInfo, askAll, type ExitSigner, type Multisig, signaturesOf } from "./signers.ts";
+import { AT_HIGHEST_RATE, type ExitPlan } from "./protocol.ts";
+import { agreedInfo, allRefuse, askAll, type ExitSigner, type Multisig, signaturesOf } from "./signers.ts";
 
 export interface Claim extends Pick<ExitPlan, "kind" | "numbers" | "feeRate"> {
   readonly txid: string;
@@ -16,16 +16,37 @@ export interface Claim extends Pick<ExitPlan, "kind" | "numbers" | "feeRate"> {
 /** Safe to repeat. Rejects with `refused`, or `BitcoinError`. */
 export async function claim(bitcoin: Bitcoin, signers: readonly ExitSigner[]): Promise<Claim> {
   const { vault } = await agreedInfo(signers, (await bitcoin.tip()).chain);
-  const { answers, reasons } = await askAll<ExitPlan>(signers, "planPayout");
   const failures = new Set<string>();
-  // Each signer takes its own rate or a lower one. So this finds the highest that k of them take.
-  for (const plan of answers.filter(isPlan).toSorted((a, b) => b.feeRate - a.feeRate)) {
-    const signed = await signedPayout(signers, vault, plan).catch(messageOf);
-    const refusal = typeof signed === "string" ? signed : await bitcoin.send(signed.bytes);
-    if (typeof signed !== "string" && refusal === undefined) return { ...plan, txid: signed.id };
-    failures.add(`\n  at ${plan.feeRate} sat/vB: ${printable(refusal, 4_000)}`);
+  const fail = (plan: ExitPlan, why: string) => failures.add(`\n  at ${plan.feeRate} sat/vB: ${printable(why, 4_000)}`);
+  let refusals = "";
+  let unchanged: Claim | undefined;
+  // First the rates that the signers' nodes ask. If none will do, the highest that k signers share (`rates.ts`).
+  for (const params of [[], [AT_HIGHEST_RATE]]) {
+    const { answers, reasons } = await askAll<ExitPlan>(signers, "planPayout", params);
+    for (const plan of answers.filter(isPlan).toSorted((a, b) => b.feeRate - a.feeRate)) {
+      const signed = await signedPayout(signers, vault, plan).catch(messageOf);
+      if (typeof signed === "string") fail(plan, signed);
+      else {
+        const refusal = await bitcoin.send(signed.bytes);
+        if (refusal !== undefined) fail(plan, `it was signed, but your Bitcoin node refuses it: ${refusal}`);
+        else if (await hasMissedBlock(bitcoin, signed)) unchanged = { ...plan, txid: signed.id };
+        else return { ...plan, txid: signed.id };
+      }
+    }
+    refusals = reasons;
   }
-  throw new MojaveError("refused", `Nothing was paid, and it is safe to try again.${[...failures].join("")}${reasons}`);
+  if (unchanged) return unchanged;
+  if (failures.size === 0) throw allRefuse(refusals);
+  throw new MojaveError(
+    "refused",
+    `Nothing was paid, and it is safe to try again.${[...failures].join("")}${refusals}`,
+  );
+}
+
+/** A signer whose node lacks the payout that waits plans it again. Sending that succeeds, and raises no fee. */
+async function hasMissedBlock(bitcoin: Bitcoin, { inputs: [head] }: BitcoinTransaction): Promise<boolean> {
+  const waiting = head && (await bitcoin.mempoolSpender(head));
+  return (waiting?.missedBlocks ?? 0) > 0;
 }
 
 const isPlan = ({ feeRate, numbers, hashes }: ExitPlan): boolean =>

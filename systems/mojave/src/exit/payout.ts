@@ -6,8 +6,13 @@
 import { planPayout } from "../bridge/plan.ts";
 import { vaultWith } from "../bridge/vaults.ts";
 import { dueWithdrawal, orderOf, type SignerView } from "../custody/decide.ts";
+import { highestAffordable } from "../fees/rate.ts";
 import { OVERDUE_BLOCKS } from "../fees/wait.ts";
 import type { ExitPlan } from "./protocol.ts";
+import type { RateRange } from "./rates.ts";
+
+/** Enough to find a limit to 0.01 sat/vB, even below an estimate of 600. */
+const BISECTIONS = 16;
 
 /** The proposal, or why there is none. */
 export function exitProposal(
@@ -31,6 +36,10 @@ export function exitProposal(
   if (!numbers) return `the unpaid withdrawals can't afford ${feeRate} sat/vB, or the vault has too few coins`;
   return { kind: payout ? "payout" : "merge", numbers, feeRate };
 }
+
+/** The highest rate in the range that any due withdrawal can afford. Undefined if there is none. */
+export const highestAffordableRate = (view: SignerView, { min, max }: RateRange): number | undefined =>
+  highestAffordable(min, max, (rate) => (typeof exitProposal(view, rate) === "string" ? undefined : rate), BISECTIONS);
 
 /** The block of the oldest unpaid withdrawal that can afford the highest rate. Others may wait by their own choice. */
 export function oldestUnpaidBlock(view: SignerView): bigint | undefined {
@@ -56,9 +65,3 @@ export function whyLeaderComesFirst(view: SignerView, height: number, approved: 
   const left = head.height + OVERDUE_BLOCKS - height;
   return left > 0 ? `the sequencers have ${left} more blocks to ${task}` : undefined;
 }
-
-/** A higher rate would waste users' coins, and a much lower one block the head. The range lets nodes differ. */
-export const whyNotAtRate = (feeRate: number, ownRate: number): string | undefined =>
-  feeRate <= ownRate && feeRate >= ownRate / 2
-    ? undefined
-    : `without the token it signs only for ${ownRate / 2} to ${ownRate} sat/vB, which its Bitcoin node asks`;

@@ -25,11 +25,16 @@ export interface ExitPlan {
   readonly hashes: readonly string[];
 }
 
+export const AT_HIGHEST_RATE = "highest";
+
 /** The arguments come from strangers, so the signer checks their types. */
 export interface ExitService {
   info(): Promise<ExitInfo | Refusal>;
-  /** The next transaction for the withdrawals that are due, at the rate that the signer's node asks. */
-  planPayout(): Promise<ExitPlan | Refusal>;
+  /**
+   * The next transaction for the withdrawals that are due, at the rate that the signer's node asks. With `AT_HIGHEST_RATE`,
+   * at the highest that it signs and a withdrawal can afford. Signers up to release 0.3.0 ignore the argument.
+   */
+  planPayout(pricing?: unknown): Promise<ExitPlan | Refusal>;
   signPayout(feeRate: unknown, txid: unknown): Promise<SignAnswer>;
   /** The encoded terms and the new key's signature, in hex. */
   signTakeover(terms: unknown, consent: unknown): Promise<SignAnswer>;

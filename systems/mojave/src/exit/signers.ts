@@ -24,10 +24,14 @@ export function connectExitSigner(url: string): ExitSigner {
   return { name: url, call: (method, params, signal) => client.call(EXIT_METHODS[method], params, signal) };
 }
 
-/** The answers that are no refusals, unchecked. Rejects with `refused`, and each signer's reason, if there is none. */
-export async function askAll<Answer>(signers: readonly ExitSigner[], method: keyof ExitService) {
+/** The answers that are no refusals, unchecked, and a line for each refusal. */
+export async function askAll<Answer>(
+  signers: readonly ExitSigner[],
+  method: keyof ExitService,
+  params: readonly unknown[] = [],
+) {
   const ask = async (signer: ExitSigner) => {
-    const answer = await signer.call(method, []).catch((error) => ({ refusal: messageOf(error) }));
+    const answer = await signer.call(method, params).catch((error) => ({ refusal: messageOf(error) }));
     const { refusal } = (answer && typeof answer === "object" ? answer : { refusal: "no answer" }) as {
       refusal?: unknown;
     };
@@ -38,13 +42,16 @@ export async function askAll<Answer>(signers: readonly ExitSigner[], method: key
   const results = await Promise.all(signers.map(ask));
   const answers = results.filter((result) => typeof result !== "string");
   const reasons = results.filter((result) => typeof result === "string").join("");
-  if (answers.length > 0) return { answers, reasons };
-  throw new MojaveError("refused", `Nothing was sent. The signers say:${reasons}`);
+  return { answers, reasons };
 }
+
+export const allRefuse = (reasons: string): MojaveError =>
+  new MojaveError("refused", `Nothing was sent. The signers say:${reasons}`);
 
 /** What more than half of the signers that answer say. `chain` is the name of Bitcoin's chain. */
 export async function agreedInfo(signers: readonly ExitSigner[], chain: string) {
   const { answers, reasons } = await askAll<ExitInfo>(signers, "info");
+  if (answers.length === 0) throw allRefuse(reasons);
   const texts = answers.map((answer) => JSON.stringify(answer));
   const info = answers.find((_, index) => 2 * texts.filter((text) => text === texts[index]).length > texts.length);
   if (!info)

@@ -63,7 +63,7 @@ export const packageOf = (transactions: readonly Priced[]): Priced => ({
 });
 
 /** The median, so that one miner's odd block does not set the price. */
-const blockRate = ({ blockRates }: FeeMarket): number | undefined =>
+export const blockRate = ({ blockRates }: FeeMarket): number | undefined =>
   blockRates.toSorted((a, b) => a - b)[(blockRates.length - 1) >> 1];
 
 /** A multiple of what blocks took, which allows for the rounding of their rates. */
@@ -134,11 +134,16 @@ export const minOf = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 const BISECTIONS = 6;
 
 /** The plan for about the highest rate from `min` to `max` that the payer's limit allows. Undefined if it allows none. */
-export function highestAffordable<Plan>(min: number, max: number, planAt: (rate: number) => Plan | undefined) {
+export function highestAffordable<Plan>(
+  min: number,
+  max: number,
+  planAt: (rate: number) => Plan | undefined,
+  bisections = BISECTIONS,
+) {
   const atMax = planAt(max);
   if (atMax || min >= max) return atMax;
   let best = planAt(min);
-  for (let step = 0, low = min, high = max; best && step < BISECTIONS; step++) {
+  for (let step = 0, low = min, high = max; best && step < bisections; step++) {
     const middle = roundUp((low + high) / 2);
     const plan = planAt(middle);
     if (plan) low = middle;

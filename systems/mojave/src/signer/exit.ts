@@ -12,9 +12,11 @@ import type { SignAnswer } from "../custody/protocol.ts";
 import { custodyText } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";
 import { whyNoTakeover } from "../exit/grounds.ts";
-import { exitProposal, oldestUnpaidBlock, whyLeaderComesFirst, whyNotAtRate } from "../exit/payout.ts";
-import type { ExitInfo, ExitPlan, ExitService, Refusal } from "../exit/protocol.ts";
-import { bidAgainst } from "../fees/rate.ts";
+import { exitProposal, highestAffordableRate, oldestUnpaidBlock, whyLeaderComesFirst } from "../exit/payout.ts";
+import { AT_HIGHEST_RATE, type ExitInfo, type ExitPlan, type ExitService, type Refusal } from "../exit/protocol.ts";
+import { claimRates, whyNotAtRate } from "../exit/rates.ts";
+import { bidAgainst, rateOf } from "../fees/rate.ts";
+import { CONFIRMATION_TARGET } from "../fees/wait.ts";
 import { type BitcoinFollower, NO_COMMITMENT } from "../node/from-bitcoin.ts";
 import { isActive } from "../rules/rules.ts";
 import { decodeTerms, hasConsent, type TakeoverTerms, takeoverId } from "../settlement/takeover.ts";
@@ -37,11 +39,9 @@ export type WithContext = <Answer>(
   work: (context: ExitContext) => Answer | Promise<Answer>,
 ) => Promise<Answer | Refusal>;
 
-const CONFIRMATION_TARGET = 3;
-
 export const exitService = (withContext: WithContext): ExitService => ({
   info: () => withContext(infoOf),
-  planPayout: () => withContext(planPayout),
+  planPayout: (pricing) => withContext((context) => planPayout(context, pricing)),
   signPayout: (feeRate, txid) => withContext((context) => signPayout(context, feeRate, txid)),
   signTakeover: (terms, consent) => withContext((context) => signTakeover(context, terms, consent)),
 });
@@ -70,12 +70,22 @@ function infoOf(context: ExitContext): ExitInfo {
   };
 }
 
-/** The rate that this signer's node asks for the vault's next transaction, or to replace one that has missed a block. */
-async function ownRate({ bitcoin, cosigner: { view } }: ExitContext): Promise<number> {
+/** `bid` is what this signer's node asks for the vault's next transaction, or to replace one that has missed a block. */
+async function feesOf({ bitcoin, cosigner: { view } }: ExitContext) {
   const head = parseOutpoint(orderOf(view).coins[0]?.outpoint ?? refuse("the vault has no coins"));
   const waiting = await bitcoin.mempoolSpender(head);
-  if (!waiting && (await bitcoin.isSpent(head))) refuse("the last payout waits for its confirmations");
-  const rate = bidAgainst(await bitcoin.feeMarket(CONFIRMATION_TARGET), waiting, view.maxFeeRate);
+  const market = await bitcoin.feeMarket(CONFIRMATION_TARGET);
+  const bid = bidAgainst(market, waiting, view.maxFeeRate);
+  return { head, waiting, bid, range: claimRates(market, bid, view.maxFeeRate) };
+}
+
+async function rateToPlan(context: ExitContext, pricing: unknown): Promise<number> {
+  const { head, waiting, bid, range } = await feesOf(context);
+  if (!waiting && (await context.bitcoin.isSpent(head))) refuse("the last payout waits for its confirmations");
+  // Even if this node is content with a payout that has missed a block, the miners' may have refused it.
+  const canOutbid = waiting && waiting.missedBlocks > 0 && range.max > rateOf(waiting);
+  const isHighest = pricing === AT_HIGHEST_RATE && (bid !== undefined || canOutbid);
+  const rate = isHighest ? (highestAffordableRate(context.cosigner.view, range) ?? bid) : bid;
   return rate ?? refuse(`the payout ${waiting && readTransaction(waiting.raw).id} waits for a block`);
 }
 
@@ -85,9 +95,9 @@ function proposalAt({ cosigner, follower, approvedRefundIds }: ExitContext, feeR
   return orRefuse(delay ?? exitProposal(cosigner.view, feeRate));
 }
 
-async function planPayout(context: ExitContext): Promise<ExitPlan> {
+async function planPayout(context: ExitContext, pricing: unknown): Promise<ExitPlan> {
   const { cosigner } = context;
-  const proposal = proposalAt(context, await ownRate(context));
+  const proposal = proposalAt(context, await rateToPlan(context, pricing));
   const transaction = orRefuse(cosigner.decide(proposal));
   const hashes = inputsOf(transaction, cosigner.view.vaults).map(({ hash }) => toHex(hash));
   return { ...proposal, unsigned: toHex(withoutSignatures(transaction).bytes), hashes };
@@ -95,7 +105,7 @@ async function planPayout(context: ExitContext): Promise<ExitPlan> {
 
 async function signPayout(context: ExitContext, feeRate: unknown, txid: unknown): Promise<SignAnswer> {
   if (typeof feeRate !== "number" || typeof txid !== "string") refuse("it needs a fee rate and a txid");
-  const refusal = whyNotAtRate(feeRate, await ownRate(context));
+  const refusal = whyNotAtRate(feeRate, (await feesOf(context)).range);
   return refusal ? { refusal } : context.cosigner.sign({ ...proposalAt(context, feeRate), txid });
 }
 

@@ -101,10 +101,10 @@ async function start(network = WITH_RULES, home = HOME.address) {
   return { bitcoin, dirs, rollup, signers, withdraw, startSigner, untilLeft };
 }
 
-it("a stranger gets a payout once, only at the signers' own fee rate, and despite a signer that lies", async () => {
+it("a stranger gets a payout once, only near the signers' own fee rate, and despite a signer that lies", async () => {
   const { bitcoin, signers } = await start();
   const { service } = signers[0];
-  for (const rate of [bitcoin.fee + 0.1, 0.1, Number.NaN])
+  for (const rate of [bitcoin.fee + 1.1, 0.1, Number.NaN])
     expect(await service.signPayout(rate, "")).toEqual({ refusal: expect.stringContaining("signs only for") });
   const plan = { ...(await service.planPayout()), feeRate: 100, numbers: [7], vault: HOME.custody };
   expect(await claim(bitcoin, [{ name: "liar", call: async () => plan }, ...signers])).toMatchObject({

@@ -18,7 +18,7 @@ import { transfersOf } from "./signers.ts";
 const THRESHOLD = 2;
 const DISHONEST = 2;
 /** In the order of the vault's script. */
-const KEYS = [5, 7, 11]
+export const KEYS = [5, 7, 11]
   .map((byte) => new Uint8Array(32).fill(byte))
   .sort((a, b) => publicKeyOf(a).localeCompare(publicKeyOf(b)));
 
