@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
 import { listpackOf } from "../src/rdb/packed.ts";
+import { elementsInPayload, withFooter } from "../src/rdb/payload.ts";
 import { elementsOf } from "../src/rdb/reader.ts";
 import type { RdbElement, RdbKey, RdbValue } from "../src/rdb/types.ts";
 import { dumpOf, type RdbTarget } from "../src/rdb/writer.ts";
@@ -105,6 +106,33 @@ describe("an RDB dump", () => {
     ]);
   });
 
+  it.each(["REDIS0017", "REDIS0018", "VALKEY081", "VALKEY082"])("is read by its values: %s", async (header) => {
+    expect(await linesOf(dump(header, 0, "k", "v"))).toEqual(["key 0 k", "string v"]);
+  });
+
+  const NO_TIME = Array<number>(8).fill(0);
+  const packedSet = (expiry: string) => [...NO_TIME, listpackOf(["a", "0", "b", expiry].map((item) => b(item)))];
+
+  it.each<[string, string, Part[]]>([
+    ["a path hash", "VALKEY081", [23, "k", 2, "a", 1, "f", "v", "a/b", 2, "f", "v", "g", "w"]],
+    ["a Roaring bitmap", "REDIS0017", [33, "k", 9, "bits"]],
+    ["a set whose members expire", "REDIS0017", [34, "k", ...packedSet("1900000000000")]],
+    ["a set whose members expire", "REDIS0017", [35, "k", ...NO_TIME, 2, 0, "a", 1, "b"]],
+    ["a GCRA rate limiter", "REDIS0017", [36, "k", 0x81, ...NO_TIME]],
+  ])("is parsed past %s, which is reported by its name", async (name, header, parts) => {
+    expect(await linesOf(dump(header, ...parts, 0, "next", "v"))).toEqual([
+      ...["key 0 k", expect.stringContaining(`unsupported key holds ${name}`)],
+      ...["key 0 next", "string v"],
+    ]);
+  });
+
+  it("yields a key that is never evicted, and a set whose members no longer expire", async () => {
+    expect(await linesOf(dump("REDIS0017", 0xf1, 0, "k", "v", 34, "set", ...packedSet("0")))).toEqual([
+      ...["key 0 k", expect.stringContaining("unsupported extra is marked NO-EVICT"), "string v"],
+      ...["key 0 set", "member a", "member b"],
+    ]);
+  });
+
   it("yields ordinary hashes where Redis used hash templates", async () => {
     expect(await linesOf(WITH_TEMPLATES)).toEqual([
       ...["key 0 packed", "field age 30", "field name Ann"],
@@ -138,7 +166,9 @@ describe("an RDB dump", () => {
 
   it.each([
     [dump("REDIS0099"), /version 99/],
-    [dump("VALKEY081"), /version 81/],
+    [dump("VALKEY081", 0xf2), /forkless sync/],
+    [dump("REDIS0018", 0xf0), /the opcode 240/],
+    [dump("REDIS0018", 37, "new"), /value of kind 37.*the last key was "new"/],
     [b("not a dump at all"), /does not begin/],
     [dump("REDIS0009", 6, "k"), /value of kind 6.*the last key was "k"/],
     [dump("VALKEY080", 24, "k"), /value of kind 24/],
@@ -170,4 +200,16 @@ describe("an RDB dump", () => {
     });
     await fc.assert(property, { numRuns: 600 });
   });
+});
+
+it.each<[number, Part[], RegExp]>([
+  [17, [0, "v"], /^string,v$/],
+  [81, [0, "v"], /^string,v$/],
+  [82, [0, "v"], /^string,v$/],
+  [81, [23, 0], /^unsupported,key,holds a path hash/],
+  [82, [24, 0], /^unsupported,key,has a value of kind 24, from a later release/],
+  [18, [0, "v", 1], /unsupported,key,has more than its value/],
+])("a payload of version %i is judged by its value %j", (version, parts, expected) => {
+  const elements = elementsInPayload(withFooter(bytesOf(...parts), version)) ?? [];
+  expect([...elements].map(Object.values).join()).toMatch(expected);
 });

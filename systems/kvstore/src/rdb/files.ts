@@ -23,6 +23,10 @@ const OTHER_FORMATS: readonly ((start: string) => string | undefined)[] = [
   (start) => (/^(\*\d+\r\n|#TS:)/.test(start) ? `is an append-only file, not a dump. ${AOF_ADVICE}` : undefined),
   (start) => (/^file .* seq \d+/.test(start) ? `is the manifest of an append-only file. ${AOF_ADVICE}` : undefined),
   (start) => (start.startsWith("ustar", 257) ? "is a tar archive. Unpack it first" : undefined),
+  (start) =>
+    start.startsWith("VCS")
+      ? "is compressed as a whole by Valkey. Set rdbcompression to yes there, and save it again"
+      : undefined,
   compressedBy("zstd", "\x28\xb5\x2f\xfd"),
   compressedBy("xz", "\xfd7zXZ"),
   compressedBy("bzip2", "BZh"),

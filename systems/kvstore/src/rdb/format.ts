@@ -1,21 +1,31 @@
 /**
  * The versions and opcodes of the RDB file format. Redis and Valkey share the format up to version 11. After that, each
  * gave the same numbers its own meanings.
+ *
+ * So a version only selects the dialect. Both give a new encoding a new type byte or opcode, and so a later release's dump
+ * is read unless it has one that is unknown here. Valkey does the same with `rdb-version-check relaxed`.
  */
 import { KvStoreError } from "../errors.ts";
 
 export type Dialect = "redis" | "valkey";
 
-/** Of Redis 8.10. */
-const MAX_REDIS_VERSION = 15;
-/** Of Valkey 9.0 and 9.1. */
-const VALKEY_VERSION = 80;
+/** Valkey leaves the versions from 12 to 79 to Redis. */
+const FIRST_VALKEY_VERSION = 80;
+/** Its header has three digits. */
+const MAX_VALKEY_VERSION = 999;
+/** Of Redis 8.12 and Valkey 9.2. */
+const LAST_KNOWN_VERSION = { redis: 17, valkey: 81 } as const;
 
-export const READABLE = `versions up to ${MAX_REDIS_VERSION} (Redis 8.10), and ${VALKEY_VERSION} (Valkey 9.1)`;
-
-/** Undefined for a version that can't be read. */
+/** Undefined for a version of neither. */
 export const dialectOf = (version: number): Dialect | undefined =>
-  version <= MAX_REDIS_VERSION ? "redis" : version === VALKEY_VERSION ? "valkey" : undefined;
+  version < FIRST_VALKEY_VERSION ? "redis" : version <= MAX_VALKEY_VERSION ? "valkey" : undefined;
+
+/** A file also names its family. If that is not the version's, the meaning of its type bytes is unknown. */
+export const dialectOfFile = (header: Buffer, version: number): Dialect | undefined =>
+  version > FIRST_VALKEY_VERSION && header.includes("REDIS") ? undefined : dialectOf(version);
+
+/** Whether it may have types that are unknown here. In any other version, an unknown type is damage. */
+export const isLaterVersion = (version: number, dialect: Dialect): boolean => version > LAST_KNOWN_VERSION[dialect];
 
 export const HEADER_BYTES = 9;
 
@@ -26,7 +36,14 @@ export function versionIn(start: Buffer): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
+/** Types count up from 0, and opcodes down from 255. */
+export const MIN_OPCODE = 0xe0;
+
 export const OPCODE = {
+  /** Redis only. */
+  noEviction: 0xf1,
+  /** Valkey only. */
+  inlineCommand: 0xf2,
   /** Redis only. */
   hashTemplate: 0xf2,
   /** Redis only. */

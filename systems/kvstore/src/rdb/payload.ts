@@ -7,10 +7,10 @@ import { allocate, concat } from "../buffers.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES, withTemporaryMemory } from "../store/meter.ts";
 import { Views } from "../store/views.ts";
 import { Crc64 } from "./crc64.ts";
-import { badDump, type Dialect, dialectOf, OPCODE } from "./format.ts";
-import { type Parser, readByte, readKeyMetadata } from "./primitives.ts";
+import { badDump, type Dialect, dialectOf, isLaterVersion, OPCODE } from "./format.ts";
+import { NO_EVICTION, type Parser, readKeyMetadata, unsupported } from "./primitives.ts";
 import type { RdbElement, RdbValue } from "./types.ts";
-import { readValue } from "./values.ts";
+import { isKnownType, readValue } from "./values.ts";
 import { encoded, encodeLength, type WithCount } from "./writer.ts";
 
 const FOOTER_BYTES = 10;
@@ -76,30 +76,51 @@ function checksumOf(body: Buffer): Buffer {
   return crc.bytes;
 }
 
-/** Undefined if the payload is invalid or its version unknown. The walk throws `bad-snapshot` if the value is damaged. */
+/** Undefined if the payload is invalid. The walk throws `bad-snapshot` if the value is damaged. */
 export function elementsInPayload(payload: Buffer): Iterable<RdbElement> | undefined {
   const opened = openPayload(payload);
-  return opened && opened.content.length > 0 ? parseAll(readTyped(opened.dialect), opened.content) : undefined;
+  return opened && opened.content.length > 0 ? elementsIn(opened) : undefined;
 }
 
-function* readTyped(dialect: Dialect): Parser {
-  const code = yield* readByte();
-  if (dialect === "redis" && code === OPCODE.keyMetadata) yield yield* readKeyMetadata();
-  else yield* readValue(code, dialect);
+function* elementsIn({ content, dialect, version }: OpenPayload): Generator<RdbElement> {
+  const [code, rest] = [content[0] as number, content.subarray(1)];
+  const isLater = isLaterVersion(version, dialect);
+  if (dialect === "redis" && code === OPCODE.keyMetadata) yield* parseAll(reportKeyMetadata(), rest);
+  else if (dialect === "redis" && code === OPCODE.noEviction) yield NO_EVICTION;
+  else if (isLater && !isKnownType(code, dialect))
+    yield unsupported("key", `has a value of kind ${code}, from a later release (RDB version ${version})`);
+  else {
+    const readBytes = yield* parseAll(readValue(code, dialect), rest);
+    // Redis ignores what follows a value. In a later version, that may be a part of it.
+    if (isLater && readBytes < rest.length)
+      yield unsupported("key", `has more than its value, from a later release (RDB version ${version})`);
+  }
 }
 
-/** The content before the version and the checksum. Undefined if the payload is invalid or its version unknown. */
-export function openPayload(payload: Buffer): { readonly content: Buffer; readonly dialect: Dialect } | undefined {
+function* reportKeyMetadata(): Parser {
+  yield yield* readKeyMetadata();
+}
+
+interface OpenPayload {
+  /** What precedes the version and the checksum. */
+  readonly content: Buffer;
+  readonly dialect: Dialect;
+  readonly version: number;
+}
+
+/** Undefined if the checksum is wrong, or the version is neither Redis' nor Valkey's. */
+export function openPayload(payload: Buffer): OpenPayload | undefined {
   if (payload.length < FOOTER_BYTES) return undefined;
   const body = payload.subarray(0, -8);
-  const dialect = dialectOf(body.readUInt16LE(body.length - 2));
+  const version = body.readUInt16LE(body.length - 2);
+  const dialect = dialectOf(version);
   return dialect && checksumOf(body).equals(payload.subarray(-8))
-    ? { content: body.subarray(0, -2), dialect }
+    ? { content: body.subarray(0, -2), dialect, version }
     : undefined;
 }
 
-/** Runs the parser on bytes that are all present. */
-export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement> {
+/** Runs the parser on bytes that are all present. Returns how many it has read. */
+export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement, number> {
   const views = new Views(bytes);
   let at = 0;
   for (let next = parser.next(); !next.done; ) {
@@ -110,4 +131,5 @@ export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement> 
     chargeSteps(0.25);
     next = parser.next(views.of(start, at - start));
   }
+  return at;
 }

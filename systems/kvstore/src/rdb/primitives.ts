@@ -125,6 +125,8 @@ export function* skipModuleData(): Parser {
   }
 }
 
+export const NO_EVICTION = unsupported("extra", "is marked NO-EVICT by BLESS, a feature of Redis 8.12");
+
 /** What modules attach to a key since Redis 8.6. */
 export function* readKeyMetadata(): Parser<Unsupported> {
   for (let left = yield* readLength(); left > 0; left--) {

@@ -8,14 +8,15 @@ import {
   AOF_ADVICE,
   badDump,
   type Dialect,
-  dialectOf,
+  dialectOfFile,
   HEADER_BYTES,
+  MIN_OPCODE,
   OPCODE,
   printableName,
-  READABLE,
   versionIn,
 } from "./format.ts";
 import {
+  NO_EVICTION,
   type Parser,
   readByte,
   readKeyMetadata,
@@ -35,6 +36,7 @@ interface ParserState {
   database: number;
   expiresAt?: number | undefined;
   metadata?: Unsupported | undefined;
+  isNeverEvicted?: boolean;
   readonly onAux: OnAux | undefined;
   readonly templates: Map<number, readonly Buffer[]>;
 }
@@ -81,12 +83,19 @@ const OPCODES: Readonly<Record<Dialect, Opcodes>> = {
     *[OPCODE.keyMetadata](state) {
       state.metadata = yield* readKeyMetadata();
     },
+    // biome-ignore lint/correctness/useYield: the opcode has no operand.
+    *[OPCODE.noEviction](state) {
+      state.isNeverEvicted = true;
+    },
     *[OPCODE.hashTemplate]({ templates }) {
       templates.set(yield* readLength(), yield* readFieldNames());
     },
   },
   valkey: {
     ...SHARED,
+    [OPCODE.inlineCommand]: () => {
+      throw badDump("has commands between its keys, from Valkey's forkless sync. Use a file that SAVE or BGSAVE wrote");
+    },
     [OPCODE.slotImport]: () => {
       throw badDump("was saved while its node imported slots, so it has only some of their keys. Save it again");
     },
@@ -95,23 +104,27 @@ const OPCODES: Readonly<Record<Dialect, Opcodes>> = {
 
 /** Parses a whole dump, and returns its version. A byte that is no opcode is the type of a key's value. */
 function* readDump(onAux: OnAux | undefined): Parser<number> {
-  const version = versionIn(yield HEADER_BYTES);
+  const header = yield HEADER_BYTES;
+  const version = versionIn(header);
   if (version === undefined) throw badDump("does not begin as one of Redis does");
-  const dialect = dialectOf(version);
-  if (!dialect) throw badDump(`is of version ${version}, and this program reads ${READABLE}`);
+  const dialect = dialectOfFile(header, version);
+  if (!dialect) throw badDump(`is of version ${version}, which neither Redis nor Valkey writes`);
   const state: ParserState = { database: 0, onAux, templates: new Map() };
   for (let code = yield* readByte(); code !== OPCODE.end; code = yield* readByte()) {
     const read = OPCODES[dialect][code];
+    if (!read && code >= MIN_OPCODE)
+      throw badDump(`has the opcode ${code}, which this program can neither read nor pass over`);
     yield* read ? read(state) : readKey(code, dialect, state);
   }
   return version;
 }
 
 function* readKey(code: number, dialect: Dialect, state: ParserState): Parser {
-  const { database, expiresAt, metadata, templates } = state;
-  [state.expiresAt, state.metadata] = [undefined, undefined];
+  const { database, expiresAt, metadata, isNeverEvicted, templates } = state;
+  [state.expiresAt, state.metadata, state.isNeverEvicted] = [undefined, undefined, false];
   yield { kind: "key", database, key: yield* readName(), expiresAt };
   if (metadata) yield metadata;
+  if (isNeverEvicted) yield NO_EVICTION;
   yield* readValue(code, dialect, templates);
 }
 

@@ -6,17 +6,16 @@ import {
   type Parser,
   readByte,
   readLength,
-  readModuleName,
   readName,
   readPacked,
   readString,
   readTime,
-  skipModuleData,
   skipString,
   unsupported,
 } from "./primitives.ts";
 import { readStream } from "./streams.ts";
 import type { RdbElement } from "./types.ts";
+import { skipArray, skipBitmap, skipModuleValue, skipPathHash, skipRateLimiter } from "./unsupported-values.ts";
 
 /** Redis 8.10 can store the names of fields once for many hashes. These are the lists of names, by their id. */
 export type Templates = ReadonlyMap<number, readonly Buffer[]>;
@@ -123,21 +122,25 @@ function* packedValuesOf(namesOf: (id: number) => readonly Buffer[]): Parser {
   for (const [i, name] of names.entries()) yield field(name, values[i] as Buffer);
 }
 
-function* skipModuleValue(): Parser {
-  yield unsupported("key", `has a value of the module type ${yield* readModuleName()}`);
-  yield* skipModuleData();
+/** The whole key: without its expiries, a set would keep members that should go. */
+const EXPIRING_SET = unsupported("key", "holds a set whose members expire, a feature of Redis 8.12");
+
+/** The earliest expiry, then pairs of a member and its expiry. If all of those are 0, it is an ordinary set. */
+function* packedSetWithExpiries(): Parser {
+  yield* readTime();
+  const items = [...(yield* readPacked(listpackItems))];
+  if (items.length % 2 !== 0) throw damaged("a packed collection with an incomplete element");
+  if (items.some((item, at) => at % 2 === 1 && String(item) !== "0")) yield EXPIRING_SET;
+  else for (const value of items.filter((_, at) => at % 2 === 0)) yield { kind: "member", value };
 }
 
-/** Skips an array, which is unsupported. Each element is an index, a tag, and a number (tags 1, 2) or a string. */
-function* skipArray(): Parser {
-  yield unsupported("key", "holds an array, a type of Redis 8.8");
-  const count = yield* readLength();
-  if ((yield* readLength()) === 1) yield* readLength();
-  for (let left = count; left > 0; left--) {
+/** Laid out like `hashWithExpiries`. Redis writes it only if a member expires. */
+function* skipSetWithExpiries(): Parser {
+  yield EXPIRING_SET;
+  yield* readTime();
+  for (let left = yield* readLength(); left > 0; left--) {
     yield* readLength();
-    const tag = yield* readLength();
-    if (tag === 1 || tag === 2) yield 8;
-    else yield* skipString();
+    yield* skipString();
   }
 }
 
@@ -194,6 +197,10 @@ const READERS: Readonly<Record<Dialect, Readonly<Record<number, ValueReader>>>> 
     32: function* (templates) {
       yield* plainValuesOf(templateOf(templates, yield* readLength()));
     },
+    33: skipBitmap,
+    34: packedSetWithExpiries,
+    35: skipSetWithExpiries,
+    36: skipRateLimiter,
   },
   valkey: {
     ...SHARED_READERS,
@@ -201,8 +208,11 @@ const READERS: Readonly<Record<Dialect, Readonly<Record<number, ValueReader>>>> 
       const [name, value, time] = [yield* readString(), yield* readString(), yield* readTime()];
       return field(name, value, time === -1 ? undefined : time);
     }),
+    23: skipPathHash,
   },
 };
+
+export const isKnownType = (code: number, dialect: Dialect): boolean => code in READERS[dialect];
 
 /** Yields the elements of one value. Throws for an unknown encoding, since nothing tells where that ends. */
 export function readValue(code: number, dialect: Dialect, templates: Templates = new Map()): Parser {

@@ -26,7 +26,7 @@ const ACK_INTERVAL_MS = 250;
 /** Each read of commands costs a follower a sync, and every shard a commit. So after a small one, writes may gather. */
 const FEW_BYTES = 32 * 1024;
 const GATHER_MS = 50;
-/** Valkey sends a format that this version reads. Older ones lack the expiries of hash fields. */
+/** Valkey sends a format that this version reads. Older ones lack fields' expiries, and 9.2's may hold commands. */
 const DUMP_VERSION = "9.0.0";
 /** Valkey fails CLUSTER SETSLOT unless all replicas newer than this acknowledge it within two seconds. */
 const STREAM_VERSION = "7.2.0";
