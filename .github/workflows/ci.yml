@@ -74,7 +74,7 @@ jobs:
           fetch-depth: 0
       # Which tests have waited longest for their turn. The cache is saved only after a run that has passed.
       - if: ${{ !matrix.part }}
-        uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
+        uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ${{ runner.temp }}/history
           key: history-${{ matrix.node }}-${{ github.run_id }}-${{ github.run_attempt }}

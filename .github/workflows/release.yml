@@ -2,9 +2,12 @@
 # Nothing is published unless all tests pass on Linux, and each image has stored data on each platform.
 # npm's provenance needs a public repository.
 #
-# npm can trust this workflow (https://docs.npmjs.com/trusted-publishers), but only for packages that exist. So the first
-# release of a package needs the secret NPM_TOKEN in the environment `release`. After it, name release.yml as the trusted
-# publisher of each package, and delete the secret.
+# npm can trust this workflow (https://docs.npmjs.com/trusted-publishers), but only for packages that exist, and a token
+# can only stage a version (https://docs.npmjs.com/staged-publishing). So for a release with new packages:
+# 1. Put a token that may stage into the secret NPM_TOKEN of the environment `release`. The last job stages them.
+# 2. Approve them on npmjs.com, or with `npm stage approve`, in the order that the job prints.
+# 3. If the job has held back packages that need them, run it again.
+# 4. Name release.yml as each one's trusted publisher, allow it `npm publish`, and delete the secret.
 #
 # The account must own the scope @coracle. npm already has a package named `coracle`: unless the account owns that too,
 # set the variable NPM_NAME to the name under which the command is published.

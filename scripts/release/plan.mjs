@@ -38,6 +38,28 @@ export function releasePlan(root, url, rootName) {
   return { packages, problems };
 }
 
+/** What npm publishes in the place of a new package, until its first version is approved. */
+export const PLACEHOLDER = "0.0.0-stage";
+
+/**
+ * Gives each package of a plan its `action`. A new one can only be staged: `stage`, or `approve` if that is done. One that
+ * has users gets `hold` while it needs a package that can't be installed yet. The others get `publish` or `skip`.
+ */
+export function withActions(packages, versionsOf) {
+  const unavailable = new Set();
+  const actionFor = ({ name, version, dependencies = {} }) => {
+    const { published, staged } = versionsOf(name);
+    if (published.includes(version)) return "skip";
+    if (published.every((each) => each === PLACEHOLDER)) return staged.includes(version) ? "approve" : "stage";
+    return Object.keys(dependencies).some((each) => unavailable.has(each)) ? "hold" : "publish";
+  };
+  return packages.map((planned) => {
+    const action = actionFor(planned.manifest);
+    if (action !== "skip" && action !== "publish") unavailable.add(planned.manifest.name);
+    return { ...planned, action };
+  });
+}
+
 /** The root's own package comes last. */
 function workspacesOf(root) {
   const folders = ["packages", "systems"].flatMap((kind) =>

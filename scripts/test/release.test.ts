@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
-import { releasePlan } from "../release/plan.mjs";
+import { PLACEHOLDER, releasePlan, withActions } from "../release/plan.mjs";
 import { outdatedFiles, releaseOf } from "../release/version.mjs";
 
 const url = "https://git.example/owner/name";
@@ -47,6 +47,19 @@ it("a release refuses a package with another version, or one that could not be i
     "a has the version 1.0.0, but the release has 1.1.0.",
     "a depends on c, which is private.",
   ]);
+});
+
+it.each([
+  ["stage stage stage", [], [], []],
+  ["approve stage stage", [PLACEHOLDER], ["2.0.0"], []],
+  ["stage hold hold", [PLACEHOLDER], [], ["1.0.0"]],
+  ["skip publish publish", [PLACEHOLDER, "2.0.0"], [], ["1.0.0"]],
+])("a release stages new packages, and publishes none that needs one: %s", (actions, published, staged, ofOthers) => {
+  const packages = Object.entries({ a: {}, b: { a: "*" }, c: { b: "*" } }).map(([name, dependencies]) => ({
+    manifest: { name, version: "2.0.0", dependencies },
+  }));
+  const versionsOf = (name: string) => (name === "a" ? { published, staged } : { published: ofOthers, staged: [] });
+  expect(withActions(packages, versionsOf).map(({ action }) => action)).toEqual(actions.split(" "));
 });
 
 it("a release can publish the root package under another name", () => {
