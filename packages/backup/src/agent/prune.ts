@@ -2,6 +2,7 @@
 import { type Access, isAbsent } from "../catalogue/load.ts";
 import type { Expired } from "../catalogue/retention.ts";
 import type { Catalogue } from "../catalogue/types.ts";
+import { isLocked } from "../destination/bucket-errors.ts";
 import {
   baseFolder,
   eventsFolder,
@@ -37,12 +38,17 @@ export async function prune(access: Access, catalogue: Catalogue, expired: Expir
     access,
     expired.gaps.map((gap) => gapKey(root, gap)),
   );
-  await deleteKeys(access, spentRecords(catalogue, expired));
+  for (const key of spentRecords(catalogue, expired)) await deleteKeys(access, [key]).catch(ignoreLock);
   for (const base of expired.bases) await deleteFolder(access, baseFolder(root, base));
   for (const span of expired.spans) await deleteFolder(access, spanFolder(root, span));
   await deleteFolder(access, eventsFolder(root), (name) => Number.parseInt(name, 10) < expired.cutoffMs);
   await sweepBases(access, catalogue, nowMs);
   await sweepSpans(access, catalogue, expired.cutoffMs);
+}
+
+/** Spent records and unfinished files may be younger than a bucket's lock. They must not hold up what has expired. */
+function ignoreLock(error: Error): void {
+  if (!isLocked(error)) throw error;
 }
 
 /** Records that a newer one has replaced, or whose subject is gone. */
@@ -65,7 +71,8 @@ async function sweepBases(access: Access, { root, bases, unreadableBases }: Cata
   for (const name of await access.destination.folders(`${root}bases/`, access.signal)) {
     const base = parseBaseName(name);
     if (!base || listed.has(base.id) || base.startedAtMs > nowMs - UNFINISHED_MS) continue;
-    if (await isAbsent(access, manifestKey(root, base))) await deleteFolder(access, baseFolder(root, base));
+    if (await isAbsent(access, manifestKey(root, base)))
+      await deleteFolder(access, baseFolder(root, base)).catch(ignoreLock);
   }
 }
 

@@ -2,6 +2,12 @@
 import { codeOf, messageOf } from "@coracle/base";
 import { BackupError, type BackupErrorCode, isBackupError } from "../errors.ts";
 
+/** A bucket lock of Cloudflare R2, or a retention policy of Google Cloud Storage. */
+const LOCKED = /^(ObjectLockedByBucketPolicy|RetentionPolicyNotMet)\b/;
+
+/** For an error that `explainBucketError` has made. */
+export const isLocked = ({ cause }: Error): boolean => cause instanceof Error && LOCKED.test(cause.name);
+
 /** The first pattern that matches "NAME HTTP-STATUS" decides. Ceph answers 403 for a quota, so that comes first. */
 const CAUSES: readonly (readonly [RegExp, BackupErrorCode, string])[] = [
   [/^NoSuchBucket /, "unavailable", "does not exist. Create it, or correct the URL"],
@@ -10,6 +16,7 @@ const CAUSES: readonly (readonly [RegExp, BackupErrorCode, string])[] = [
     "full",
     "has no free space. Raise its quota, or shorten the retention",
   ],
+  [LOCKED, "denied", "has locked an object against changes. Make the lock shorter than the retention"],
   [/^CredentialsProviderError /, "denied", "needs credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"],
   [/^RequestTimeTooSkewed /, "denied", "refuses requests because this machine's clock is wrong"],
   [/^InvalidObjectState /, "unavailable", "has moved an object to cold storage. Restore it there first"],

@@ -26,9 +26,10 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { BackupError, isBackupError } from "../errors.ts";
-import { explainBucketError } from "./bucket-errors.ts";
+import { explainBucketError, isLocked } from "./bucket-errors.ts";
 import { readCaBundle } from "./ca-bundle.ts";
 import { createClient } from "./client.ts";
+import { translateGenerations } from "./generations.ts";
 import { PARALLEL_PARTS, type Part, partsOf } from "./parts.ts";
 import { proxyVariablesIn } from "./proxy.ts";
 import { Backoff, isPassing, statusOf } from "./retries.ts";
@@ -72,6 +73,7 @@ export async function openBucket(address: BucketAddress, options: DestinationOpt
     return createClient(address, env, new Transport({ proxies: proxyVariablesIn(env), tls, timeouts }));
   };
   const clients = { client: clientWith(timeoutMs), completingClient: clientWith(MAX_COMPLETION_MS) };
+  if (address.asOfMs !== undefined) translateGenerations(clients.client, address.asOfMs);
   return new BucketDestination({ address, timeoutMs, partBytes, ...clients, hasAnswered: false });
 }
 
@@ -95,17 +97,23 @@ class BucketDestination implements Destination {
 
   async put(key: string, content: Uint8Array | Chunks, signal?: AbortSignal): Promise<void> {
     this.#checkWritable();
-    if (content instanceof Uint8Array) {
-      const command = new PutObjectCommand({ ...this.#objectAt(key), ...withMd5(content) });
-      await this.#request(key, signal, (options) => this.#client.send(command, options), uploadMs(content));
-      return;
-    }
+    if (content instanceof Uint8Array) return this.#putWhole(key, content, signal);
     const parts = partsOf(content, this.#connection.partBytes);
     try {
       const first = (await parts.next()).value as Part;
       await (first.isLast ? this.put(key, first.bytes, signal) : this.#putInParts(key, first, parts, signal));
     } finally {
       await parts.return(undefined);
+    }
+  }
+
+  /** A write is repeated after a lost answer, and a marker after a restart. A bucket with a lock refuses both. */
+  async #putWhole(key: string, content: Uint8Array, signal?: AbortSignal): Promise<void> {
+    const command = new PutObjectCommand({ ...this.#objectAt(key), ...withMd5(content) });
+    try {
+      await this.#request(key, signal, (options) => this.#client.send(command, options), uploadMs(content));
+    } catch (error) {
+      if (!isLocked(error as Error) || !(await areSameBytes(this.get(key, signal), content))) throw error;
     }
   }
 
@@ -191,7 +199,8 @@ class BucketDestination implements Destination {
 
   async *#objects(folder: string, after: string | undefined, signal?: AbortSignal): AsyncGenerator<Listed> {
     const { asOfMs } = this.#connection.address;
-    if (asOfMs !== undefined) return yield* currentAt(asOfMs, this.#versionPages(folder, { KeyMarker: after }, signal));
+    if (asOfMs !== undefined)
+      return yield* currentAt(asOfMs, this.#versionPages(folder, { KeyMarker: after }, signal), after);
     for await (const { Contents = [] } of this.#pages(folder, { StartAfter: after }, signal)) yield* Contents;
   }
 
@@ -230,7 +239,9 @@ class BucketDestination implements Destination {
       const page = await this.#request(folder, signal, (options) => this.#client.send(command, options));
       const { NextKeyMarker: KeyMarker, NextVersionIdMarker: VersionIdMarker } = page;
       const isStuck = !KeyMarker || (KeyMarker === from.KeyMarker && VersionIdMarker === from.VersionIdMarker);
-      if (page.IsTruncated === undefined || (page.IsTruncated && isStuck))
+      // Without its id, a version would be read as the current one.
+      const lacksIds = page.Versions?.some(({ VersionId, IsLatest }) => VersionId === undefined && !IsLatest);
+      if (page.IsTruncated === undefined || (page.IsTruncated && isStuck) || lacksIds)
         throw new BackupError("unavailable", `${this.url} gave no valid list of versions.`);
       yield page;
       if (!page.IsTruncated) return;
@@ -345,6 +356,15 @@ class BucketDestination implements Destination {
 const uploadMs = ({ length }: Uint8Array): number => MAX_REQUEST_MS * Math.max(1, length / BYTES_PER_REQUEST_TIME);
 
 const withMd5 = (Body: Uint8Array) => ({ Body, ContentMD5: createHash("md5").update(Body).digest("base64") });
+
+async function areSameBytes(chunks: Chunks, expected: Uint8Array): Promise<boolean> {
+  let offset = 0;
+  for await (const chunk of chunks) {
+    if (Buffer.compare(chunk, expected.subarray(offset, offset + chunk.length)) !== 0) return false;
+    offset += chunk.length;
+  }
+  return offset === expected.length;
+}
 
 /** The timeout runs only while the reader waits. */
 async function* readBody(body: Readable, timeoutMs: number, signal?: AbortSignal): Chunks {

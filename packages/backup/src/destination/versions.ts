@@ -12,15 +12,21 @@ const byKey = ({ Key: a = "" }: Entry, { Key: b = "" }: Entry): number =>
 const isNewer = (entry: Entry, listedBefore: Entry): boolean =>
   entry.IsLatest === true || timeOf(entry) > timeOf(listedBefore);
 
-/** The versions that were current at a time, in the order of their keys. Those of one key may span pages. */
+/**
+ * The versions that were current at a time, in the order of their keys. Those of one key may span pages. Keys up to `after`
+ * are left out, also if the server has ignored that marker.
+ */
 export async function* currentAt(
   timeMs: number,
   pages: AsyncIterable<ListObjectVersionsOutput>,
+  after = "",
 ): AsyncGenerator<ObjectVersion> {
   let current: Entry | undefined;
   for await (const { Versions = [], DeleteMarkers = [] } of pages) {
     const entries = [...Versions, ...DeleteMarkers.map((marker): Entry => ({ ...marker, isMarker: true }))];
-    for (const entry of entries.filter((each) => timeOf(each) <= timeMs).sort(byKey)) {
+    for (const entry of entries
+      .filter((each) => timeOf(each) <= timeMs && byKey(each, { Key: after }) > 0)
+      .sort(byKey)) {
       const isNextKey = entry.Key !== current?.Key;
       if (isNextKey && current && !current.isMarker) yield current;
       if (isNextKey || (current && isNewer(entry, current))) current = entry;
