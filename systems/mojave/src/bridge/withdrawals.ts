@@ -1,19 +1,10 @@
 /** Withdrawals from the rollup, made through the contract BitcoinWithdrawals, which is part of the genesis. */
-import {
-  type Address,
-  areEqual,
-  fromHex,
-  type Genesis,
-  keccak256,
-  type Receipt,
-  toHex,
-  toInteger,
-  toWord,
-} from "@coracle/evm";
+import { type Address, areEqual, type Genesis, keccak256, type Receipt, toHex, toInteger, toWord } from "@coracle/evm";
+import { WITHDRAWALS_ADDRESS } from "../rules/addresses.ts";
 import { bitcoinWithdrawals } from "./contract.ts";
 import { splitFeeLimit } from "./fee-limit.ts";
 
-export const WITHDRAWALS_ADDRESS: Address = fromHex("0x00000000000000000000000000000000000b17c0");
+export { WITHDRAWALS_ADDRESS };
 
 export interface Withdrawal {
   /** Counted from 0 without gaps. */

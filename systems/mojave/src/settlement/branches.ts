@@ -7,11 +7,11 @@ import { areEqual, type ChainReader, decodeTransaction, EMPTY, encodeRlp, keccak
 import { batchOf } from "../batch/batch.ts";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { isPruned } from "../bitcoin/errors.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
 import { dataOf } from "../data/blocks.ts";
 import { type BlockData, decodePayload } from "../data/payload.ts";
 import { codeOf } from "../errors.ts";
 import type { Records } from "../records/records.ts";
+import { WITHDRAWALS_ADDRESS } from "../rules/addresses.ts";
 import type { BranchContents, Branches, ForeignCommitment } from "./authority.ts";
 import type { Commitment } from "./commitment.ts";
 import type { CommitterLedger } from "./ledger.ts";

@@ -23,18 +23,7 @@ import { generationOf } from "../leader/key-history.ts";
 import { keyHistoryIn, sealingOf } from "../leader/rotation.ts";
 import type { Term } from "../leader/task.ts";
 import { numberOf, recordNames, textIn } from "../records/names.ts";
-import {
-  type AuthorityFacts,
-  type Branches,
-  bindOrder,
-  decideStop,
-  type ForeignCommitment,
-  foreignTo,
-  locationOf,
-  mayReplace,
-  type Site,
-} from "./authority.ts";
-import { compareBranches } from "./branches.ts";
+import { bindOrder, type ForeignCommitment, foreignTo, locationOf, mayReplace, type Site } from "./authority.ts";
 import { decodePair, encodePair, scriptIn } from "./commit-reveal.ts";
 import { commitmentOf } from "./commitment.ts";
 import { type Decision, decide, endsWithCommit, type Refusal, type SignDecision } from "./decide.ts";
@@ -61,6 +50,7 @@ import { CommitmentPlanner } from "./plan.ts";
 import { NO_PROGRESS } from "./progress.ts";
 import { lentCoins } from "./reserve.ts";
 import { findWallet, type Wallet } from "./sign.ts";
+import { StopAdviser } from "./stop-adviser.ts";
 import { foreignInMempool } from "./unconfirmed.ts";
 
 export interface SubmitterOptions extends Partial<Pick<EarlierRollupSources, "unspentAt" | "vaults">> {
@@ -96,12 +86,11 @@ export class CommitmentSubmitter {
   readonly #wallet: Wallet;
   readonly #options: SubmitterOptions;
   readonly #planner: CommitmentPlanner;
+  readonly #adviser: StopAdviser;
   readonly #ledgerContext: LedgerContext;
   #ledger: CommitterLedger | undefined;
   #lastRecorded: CommitterLedger | undefined;
   #earlierRollup: readonly ForeignCommitment[] | undefined;
-  /** The last comparison with foreign commitments, and the ends of both sides at that time. */
-  #compared: { readonly ends: string; readonly branches: Branches | undefined } | undefined;
   #fundingMissingSince: number | undefined;
   /** Whether a test chain was reset to its genesis, so that no old coin will return. */
   #isChainNew = false;
@@ -116,6 +105,7 @@ export class CommitmentSubmitter {
     this.#wallet = wallet;
     this.#options = options;
     this.#planner = new CommitmentPlanner(term, wallet, options.maxPartBytes);
+    this.#adviser = new StopAdviser(term, bitcoin);
     const wallets = [...(wallet.former ?? []), wallet].map((each) => each?.script);
     this.#ledgerContext = {
       wallets,
@@ -230,27 +220,14 @@ export class CommitmentSubmitter {
     if (bound.length > 0) await record(bound);
     if (bound[0]?.[1]) logger.warn("commitments on Bitcoin will be replaced, as an operator has ordered");
     const foreign = [...this.#foreignAt(ledger.minedTransactions.at(-1)), ...others];
-    const lacksRotation = this.#lacksRotation(ledger);
-    const stop = await this.#whyStop(ledger, { records, height: chain.head.number, foreign, lacksRotation, site });
+    const facts = { records, height: chain.head.number, foreign, lacksRotation: this.#lacksRotation(ledger), site };
+    const stop = await this.#adviser.whyStop(ledger, facts);
     if (!stop && ledger !== this.#lastRecorded) await this.#recordLedger(ledger);
     if (!stop && site && !records.get(recordNames.location))
       await record([[recordNames.location, Buffer.from(locationOf(site))]]);
     if (stop !== textIn(records, recordNames.stopped))
       await record([[recordNames.stopped, stop ? Buffer.from(stop) : undefined]]);
     return stop;
-  }
-
-  async #whyStop(ledger: CommitterLedger, facts: AuthorityFacts): Promise<string | undefined> {
-    const [{ records, record, chain, signal }, { foreign }] = [this.#term, facts];
-    const stop = decideStop(facts);
-    if (!stop || foreign.length === 0 || !records.get(recordNames.settlement)) return stop;
-    // The comparison takes time and may fail, so the blocks stop first.
-    if (!records.get(recordNames.stopped)) await record([[recordNames.stopped, Buffer.from(stop)]]);
-    const height = chain.head.number;
-    const ends = [height, ledger.minedTransactions.at(-1)?.txid, ...foreign.map(({ id }) => id)].join();
-    const sources = { bitcoin: this.#bitcoin, chain: chain.reader, height, records, ledger, foreign, signal };
-    if (this.#compared?.ends !== ends) this.#compared = { ends, branches: await compareBranches(sources) };
-    return decideStop({ ...facts, height, branches: this.#compared.branches });
   }
 
   /**
