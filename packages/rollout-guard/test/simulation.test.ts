@@ -82,8 +82,11 @@ class Run {
   }
 }
 
+/** They have found a dead guard's stale report, and trust in a pod that had never answered. */
+const KEPT_SEEDS = [217, 242];
+
 function failuresOf(count: number, simulate: (seed: number) => void): string[] {
-  const seeds = process.env.GUARD_SEED ? [Number(process.env.GUARD_SEED)] : [...Array(count).keys()];
+  const seeds = process.env.GUARD_SEED ? [Number(process.env.GUARD_SEED)] : [...Array(count).keys(), ...KEPT_SEEDS];
   return seeds.flatMap((seed) => {
     try {
       simulate(seed);
@@ -97,6 +100,28 @@ function failuresOf(count: number, simulate: (seed: number) => void): string[] {
 describe.each(["1.34", "1.37", "validators"] as const)("%s", (kind) => {
   it("no healthy member goes while another is down, a bad template stops, and a good one mends all", () => {
     expect(failuresOf(seedCount(20), (seed) => new Run(kind, seed).suffer())).toEqual([]);
+  });
+
+  it.each(["mesh", "NetworkPolicy"])("a rollout ends although a %s keeps the guards out", (obstacle) => {
+    const run = new Run(kind, 0);
+    const { cluster } = run;
+    for (const guard of run.guards) {
+      if (obstacle === "mesh") guard.meshedRevision = "good-at-last";
+      else guard.cutOffFrom = cluster.pods.map(({ name }) => name);
+      guard.probes.clear();
+    }
+    expect(() => run.finish()).not.toThrow();
+  });
+
+  it("a member that is silent to a guard, unlike its peers, holds the rollout for good", () => {
+    const run = new Run(kind, 0);
+    const { cluster, guards } = run;
+    guards[0].probes.clear();
+    guards[0].cutOffFrom = [cluster.pods[0].name];
+    while (cluster.nowMs < 100_000) run.tick();
+    cluster.upgrade("good-too");
+    while (cluster.nowMs < 120_000) run.tick();
+    expect(cluster.pods.filter((pod) => !pod.isAvailable || pod.revision !== "good")).toEqual([]);
   });
 
   it("Kubernetes alone fails at that", () => {

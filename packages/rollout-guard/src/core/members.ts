@@ -2,7 +2,7 @@
 import { isManualRollout, isPodReady, mainContainerStatus, nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { currentReports, type Observer, type Report, readinessChangedAtMs } from "./reports.ts";
+import { currentReports, type Report, readinessChangedAtMs, type View } from "./reports.ts";
 
 export type Health =
   /** Only the kubelet can say so. A guard's probe can only object. */
@@ -50,12 +50,8 @@ export interface MemberSet {
   readonly reports: readonly Report[];
 }
 
-export interface Observation {
+export interface Observation extends View {
   readonly sets: readonly StatefulSet[];
-  readonly pods: readonly Pod[];
-  /** The guard that decides. Others know only what the guards have reported. */
-  readonly observer?: Observer;
-  readonly nowMs: number;
 }
 
 export const isHealthy = ({ health }: Member): boolean => health === "healthy";
@@ -82,7 +78,7 @@ export function memberSetOf(object: StatefulSet, observation: Observation): Memb
   const { replicas = 1, ordinals } = object.spec ?? {};
   const wanted = Array.from({ length: replicas }, (_, index) => `${name}-${(ordinals?.start ?? 0) + index}`);
   const pods = observation.pods.filter((pod) => isNumbered(name, nameOf(pod)));
-  const reports = currentReports(object, pods, observation.nowMs, observation.observer);
+  const reports = currentReports(object, pods, observation);
   const present = pods.map((pod) => memberOf(object, pod, reports, observation));
   return {
     name,

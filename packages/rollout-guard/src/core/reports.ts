@@ -14,14 +14,21 @@ const RENEW_MS = 15_000;
 /** A few of the kubelet's probes. If it still disagrees then, it knows something else. */
 const HEAD_START_MS = 30_000;
 
+/** Any refusal, also by a mesh's proxy, shows that the node lives. Silence does not. */
+export type ProbeAnswer = "pass" | "refusal" | "silence";
+
 export interface ProbeResult {
+  readonly isSilent: boolean;
   readonly isPassing: boolean;
   readonly hasEverPassed: boolean;
   readonly sinceMs: number;
 }
 
-export const nextResult = (last: ProbeResult | undefined, isPassing: boolean, nowMs: number): ProbeResult =>
-  isPassing === last?.isPassing ? last : { isPassing, hasEverPassed: isPassing || last !== undefined, sinceMs: nowMs };
+export function nextResult(last: ProbeResult | undefined, answer: ProbeAnswer, nowMs: number): ProbeResult {
+  const [isPassing, isSilent] = [answer === "pass", answer === "silence"];
+  const sinceMs = isPassing === last?.isPassing ? last.sinceMs : nowMs;
+  return { isPassing, isSilent, hasEverPassed: isPassing || (last?.hasEverPassed ?? false), sinceMs };
+}
 
 export interface Observer {
   readonly name: string;
@@ -38,23 +45,39 @@ export interface Report {
   readonly passing: readonly string[];
 }
 
+export interface View {
+  /** All of the installation. */
+  readonly pods: readonly Pod[];
+  /** The guard that decides. Others know only what the guards have reported. */
+  readonly observer?: Observer;
+  readonly nowMs: number;
+}
+
 /** The reports that the StatefulSet should have: the others' until they expire, and the observer's own. */
-export function currentReports(set: StatefulSet, pods: readonly Pod[], nowMs: number, observer?: Observer): Report[] {
+export function currentReports(set: StatefulSet, pods: readonly Pod[], view: View): Report[] {
+  const { observer, nowMs } = view;
   const stored = storedReports(set).filter(({ atMs }) => Math.abs(nowMs - atMs) < EXPIRY_MS);
   if (!observer) return stored;
   const last = stored.find(({ guard }) => guard === observer.name);
-  const own = reportOf(observer, pods, last, nowMs);
+  const own = reportOf(observer, pods, last, view);
   const isUnchanged = last && `${last.failing}/${last.passing}` === `${own.failing}/${own.passing}`;
   if (isUnchanged && nowMs - last.atMs < RENEW_MS) return stored;
   const others = stored.filter((report) => report !== last);
   return own.failing.length + own.passing.length > 0 ? [...others, own] : others;
 }
 
-function reportOf({ name, probes }: Observer, pods: readonly Pod[], last: Report | undefined, nowMs: number): Report {
+function reportOf({ name, probes }: Observer, pods: readonly Pod[], last: Report | undefined, view: View): Report {
+  const { nowMs } = view;
+  const hasReachedPeerOf = (pod: Pod): boolean =>
+    view.pods.some(
+      (peer) => probes.get(uidOf(peer))?.hasEverPassed && mainContainerName(peer) === mainContainerName(pod),
+    );
   const hasReachedAny = [...probes.values()].some(({ hasEverPassed }) => hasEverPassed);
   const isFailing = (pod: Pod): boolean => {
-    const { isPassing, hasEverPassed, sinceMs = nowMs } = probes.get(uidOf(pod)) ?? {};
+    const { isPassing, isSilent, hasEverPassed, sinceMs = nowMs } = probes.get(uidOf(pod)) ?? {};
     if (hasEverPassed) return !isPassing;
+    // A NetworkPolicy would keep the guard from the peers too.
+    if (isSilent && hasReachedPeerOf(pod)) return true;
     // A mesh or a NetworkPolicy may stand between, for good. So the doubt ends once a dead node would have been noticed.
     const shouldAnswer = hasReachedAny || (last?.failing.includes(uidOf(pod)) ?? false);
     return shouldAnswer && nowMs - Math.max(sinceMs, readinessChangedAtMs(pod) || 0) < EXPIRY_MS;

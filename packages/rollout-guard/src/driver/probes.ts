@@ -6,9 +6,10 @@ import { get as httpGet } from "node:http";
 import { get as httpsGet } from "node:https";
 import { mainContainer } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { nextResult, type ProbeResult } from "../core/reports.ts";
+import { nextResult, type ProbeAnswer, type ProbeResult } from "../core/reports.ts";
 
 const TIMEOUT_MS = 2000;
+const SILENCE_CODES = ["ABORT_ERR", "ETIMEDOUT", "EHOSTUNREACH", "ENETUNREACH"];
 
 export class Probes {
   /** By uid. */
@@ -25,11 +26,17 @@ export class Probes {
 
   async #ask(uid: string, pod: Pod): Promise<void> {
     this.#pending.add(uid);
-    const status = await statusOf(pod).catch(() => undefined);
+    const answer = await answerOf(pod);
     this.#pending.delete(uid);
-    this.results.set(uid, nextResult(this.results.get(uid), status === 200, Date.now()));
+    this.results.set(uid, nextResult(this.results.get(uid), answer, Date.now()));
   }
 }
+
+const answerOf = (pod: Pod): Promise<ProbeAnswer> =>
+  statusOf(pod).then(
+    (status) => (status === 200 ? "pass" : "refusal"),
+    ({ code = "" }: NodeJS.ErrnoException) => (SILENCE_CODES.includes(code) ? "silence" : "refusal"),
+  );
 
 function statusOf(pod: Pod): Promise<number | undefined> {
   return new Promise((resolve, reject) => {

@@ -1,13 +1,15 @@
 /** The real planner in a model of its driver: a cache that lags, probes that may be cut off, and writes that take time. */
 import { type Action, isWrite } from "../../src/core/actions.ts";
 import { Planner } from "../../src/core/planner.ts";
-import { nextResult, type ProbeResult } from "../../src/core/reports.ts";
+import { nextResult, type ProbeAnswer, type ProbeResult } from "../../src/core/reports.ts";
 import type { SimCluster } from "./cluster.ts";
 
 export class SimGuard {
   readonly probes = new Map<string, ProbeResult>();
   /** The names of the pods that its probes don't reach. */
   cutOffFrom: readonly string[] = [];
+  /** The template whose pods refuse its probes. */
+  meshedRevision?: string;
   lagTicks = 1;
   latencyTicks = 1;
   readonly #planner: Planner;
@@ -37,9 +39,14 @@ export class SimGuard {
   }
 
   #probe(uid: string): void {
-    const { pods, serves, nowMs } = this.cluster;
-    const passes = pods.some((pod) => pod.uid === uid && serves(pod) && !this.cutOffFrom.includes(pod.name));
-    this.probes.set(uid, nextResult(this.probes.get(uid), passes, nowMs));
+    this.probes.set(uid, nextResult(this.probes.get(uid), this.#answerOf(uid), this.cluster.nowMs));
+  }
+
+  #answerOf(uid: string): ProbeAnswer {
+    const { pods, serves, faultOf } = this.cluster;
+    const pod = pods.find((each) => each.uid === uid);
+    if (!pod || this.cutOffFrom.includes(pod.name) || ["node", "hang"].includes(faultOf(pod) ?? "")) return "silence";
+    return serves(pod) && pod.revision !== this.meshedRevision ? "pass" : "refusal";
   }
 
   #plan({ sets, pods }: ReturnType<SimCluster["snapshot"]>): Action[] {
