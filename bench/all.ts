@@ -56,6 +56,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-space": {},
   "kvstore-shards": { needs: ["valkey-server"] },
   "kvstore-cutover": { needs: ["valkey-server", "a folder with BullMQ"] },
+  "kvstore-scan-pause": { args: ["--keys", "1000000"], needs: ["valkey-server"] },
   "kvstore-migration": { needs: ["kubectl", "valkey-server", "a folder with BullMQ"] },
   backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },

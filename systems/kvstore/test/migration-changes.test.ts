@@ -13,3 +13,20 @@ it("one busy consumer costs 100 copies of streams a second, and a cutover gets t
   expect(copies).toBe(4000);
   expect(changes.takeAll()).toHaveLength(2000);
 });
+
+it("writes whose class of events has never arrived lead to a scan, unless they changed nothing", () => {
+  const changes = new Changes();
+  const observe = (sets: number, pops: number) =>
+    changes.observe(
+      { cmdstat_setex: `calls=${sets}`, cmdstat_brpop: `calls=${pops}`, rdb_changes_since_last_save: `${sets}` },
+      0,
+    );
+  changes.hear("expired");
+  observe(1, 1);
+  observe(1, 2);
+  expect([changes.unheard, changes.scanReason]).toEqual([[], undefined]);
+  observe(2, 2);
+  expect([changes.unheard, changes.scanReason]).toEqual([["SETEX"], "it sends no notifications for SETEX"]);
+  changes.hear("incrby");
+  expect(changes.unheard).toEqual([]);
+});

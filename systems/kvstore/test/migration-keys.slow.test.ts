@@ -25,6 +25,7 @@ import {
   PATIENT,
   reachFollowing,
   type Source,
+  scan as scanFrom,
   startSource,
   VALKEY,
 } from "./support/migration-source.ts";
@@ -111,12 +112,7 @@ describe.skipIf(!VALKEY)("by replication", () => {
 
 describe.skipIf(!VALKEY)("by scan", () => {
   const stopped = (redis: Source) => ({ ...sidesOf(redis), areWritersStopped: true });
-
-  async function scan({ source }: Source, target: Target = solo.target): Promise<Following> {
-    const following = await Following.begin(source, target);
-    await Promise.race([reachFollowing(target), following.ended.then((why) => Promise.reject(why))]);
-    return following;
-  }
+  const scan = ({ source }: Source, target: Target = solo.target) => scanFrom(source, target);
 
   it("all kinds of writes arrive before the cutover, also those without a notification", async () => {
     await using redis = await startSource(`${MANAGED} --notify-keyspace-events KA`);

@@ -6,7 +6,7 @@ import { type Reply, ReplyError, SimpleString } from "../reply.ts";
 import { ReplyParser } from "../resp/replies.ts";
 import { DATABASES } from "../store/databases/directory.ts";
 import { hedgedConnect } from "./hedged-connect.ts";
-import { type EncodedWords, encodeWords } from "./request.ts";
+import { type EncodedWords, encodePipeline, encodeWords } from "./request.ts";
 import type { TlsTarget } from "./tls-target.ts";
 
 export interface Target {
@@ -119,10 +119,13 @@ export class Client implements AsyncDisposable {
 
   /** Like `callAll`, but error replies are among the results. */
   async callEach(commands: readonly (readonly Word[])[]): Promise<Reply[]> {
-    this.#socket.write(Buffer.concat(commands.map(encodeRequest)));
+    this.#socket.write(encodePipeline(commands));
     return this.#inOrder(async () => {
       const replies: Reply[] = [];
-      while (replies.length < commands.length) replies.push(await this.#read());
+      while (replies.length < commands.length) {
+        const arrived = this.#parser.next();
+        replies.push(arrived === undefined ? await this.#read() : arrived);
+      }
       return replies;
     });
   }
@@ -278,7 +281,7 @@ export function encodeRequest(words: readonly Word[]): Buffer {
 
 export function formatReply(reply: Reply): string {
   if (reply instanceof SimpleString) return reply.text;
-  if (reply instanceof Uint8Array) return Buffer.from(reply).toString("utf8");
+  if (reply instanceof Uint8Array) return (Buffer.isBuffer(reply) ? reply : Buffer.from(reply)).toString("utf8");
   return String(reply);
 }
 

@@ -8,23 +8,18 @@ export interface EncodedWords {
   readonly bytes: Buffer;
 }
 
-const [DOLLAR, CR, LF, ZERO] = [0x24, 0x0d, 0x0a, 0x30];
+const [DOLLAR, STAR, CR, LF, ZERO] = [0x24, 0x2a, 0x0d, 0x0a, 0x30];
 /** The dollar sign, and two line ends. */
 const FRAME_BYTES = 5;
+/** The star, and one line end. */
+const HEADER_BYTES = 3;
 
 /** Writes into one buffer, since a restore sends thousands of short words at a time. */
 export function encodeWords(words: readonly Word[]): EncodedWords {
   const items = words.map((word) => (typeof word === "string" ? Buffer.from(word) : word));
-  const bytes = allocate(items.reduce((sum, { length }) => sum + FRAME_BYTES + digitsOf(length) + length, 0));
+  const bytes = allocate(items.reduce((sum, item) => sum + framedBytes(item), 0));
   let at = 0;
-  for (const item of items) {
-    const end = at + digitsOf(item.length);
-    bytes[at] = DOLLAR;
-    for (let i = end, rest = item.length; i > at; i--, rest = Math.floor(rest / 10)) bytes[i] = ZERO + (rest % 10);
-    at = endLine(bytes, end + 1);
-    copyInto(bytes, item, at);
-    at = endLine(bytes, at + item.length);
-  }
+  for (const item of items) at = writeBulk(bytes, at, item);
   return { count: words.length, bytes };
 }
 
@@ -34,4 +29,38 @@ function endLine(bytes: Buffer, at: number): number {
   bytes[at] = CR;
   bytes[at + 1] = LF;
   return at + 2;
+}
+
+/** A pipeline in one buffer. Its commands repeat a few texts, which are encoded once. */
+export function encodePipeline(commands: readonly (readonly Word[])[]): Buffer {
+  const texts = new Map<string, Buffer>();
+  const bytesOf = (word: Word): Uint8Array =>
+    typeof word === "string" ? (texts.get(word) ?? (texts.set(word, Buffer.from(word)).get(word) as Buffer)) : word;
+  let sizeBytes = 0;
+  for (const words of commands) {
+    sizeBytes += HEADER_BYTES + digitsOf(words.length);
+    for (const word of words) sizeBytes += framedBytes(bytesOf(word));
+  }
+  const bytes = allocate(sizeBytes);
+  let at = 0;
+  for (const words of commands) {
+    at = writeHeader(bytes, at, STAR, words.length);
+    for (const word of words) at = writeBulk(bytes, at, bytesOf(word));
+  }
+  return bytes;
+}
+
+const framedBytes = ({ length }: Uint8Array): number => FRAME_BYTES + digitsOf(length) + length;
+
+function writeHeader(bytes: Buffer, at: number, sign: number, count: number): number {
+  const end = at + digitsOf(count);
+  bytes[at] = sign;
+  for (let i = end, rest = count; i > at; i--, rest = Math.floor(rest / 10)) bytes[i] = ZERO + (rest % 10);
+  return endLine(bytes, end + 1);
+}
+
+function writeBulk(bytes: Buffer, at: number, item: Uint8Array): number {
+  const start = writeHeader(bytes, at, DOLLAR, item.length);
+  copyInto(bytes, item, start);
+  return endLine(bytes, start + item.length);
 }

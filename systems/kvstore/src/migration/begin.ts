@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import type { Target } from "../client/client.ts";
 import { whileFrozen } from "../client/freeze.ts";
 import { unchangedRefusal } from "../errors.ts";
+import { Exclusions, noteExclusions } from "./exclusions.ts";
 import { type ImportClient, openImportClients } from "./import-client.ts";
 import { closeAll } from "./sides.ts";
 
@@ -12,6 +13,8 @@ export interface BeginOptions {
   readonly source: string;
   /** Deletes the keys that the store has. A function saves them first, while writers wait. */
   readonly replace?: boolean | (() => Promise<unknown>) | undefined;
+  /** Patterns of keys to leave out. Default: those with which the migration has begun. */
+  readonly exclude?: readonly string[] | undefined;
   /** Called before a new migration changes anything, which it prevents by rejecting. */
   readonly check?: () => Promise<unknown>;
 }
@@ -58,5 +61,6 @@ async function beginOn(shards: readonly ImportClient[], options: BeginOptions): 
   const saves = typeof replace === "function";
   if (saves) await whileFrozen(freezers, replace);
   for (const { shard } of serving) await shard.begin(id, { source, replace: saves ? "frozen" : replace });
+  if (options.exclude) await noteExclusions(shards[0] as ImportClient, new Exclusions(options.exclude));
   return { id, isNew: !running };
 }

@@ -6,9 +6,11 @@
  */
 import type { Client } from "../client/client.ts";
 import { messageOf } from "../errors.ts";
-import { addressOf, atNode, openRedis, type RedisAddress, readInfo } from "../redis/connection.ts";
+import { addressOf, atNode, openRedis, type RedisAddress } from "../redis/connection.ts";
 import { readConfig, unlessRefused } from "../redis/queries.ts";
+import { ReplyError } from "../reply.ts";
 import type { SourceSide, StoreSide } from "./sides.ts";
+import { majorVersionIn, readSourceInfo } from "./source-info.ts";
 
 export const MIN_REPLICAS = "min-replicas-to-write";
 const MAX_LAG = "min-replicas-max-lag";
@@ -27,6 +29,19 @@ export const noteFence = async ({ first }: StoreSide, isOwned: boolean): Promise
   first.note((await first.status()).record?.id ?? "", FENCE_NOTE, isOwned ? "owned" : "");
 
 export const isFence = (minReplicas: string | undefined): boolean => Number(minReplicas) >= FENCE;
+
+/** Continues "The source". Undefined if it can be fenced. */
+export async function whyNoFence(client: Client): Promise<string | undefined> {
+  const config = await readConfig(client, MIN_REPLICAS).catch(unlessRefused);
+  // A server that allows the setting objects to the value.
+  const [reply] = await client.callEach([["CONFIG", "SET", MIN_REPLICAS, "probe"]]);
+  if (!config?.[MIN_REPLICAS] || !(reply instanceof ReplyError && reply.message.includes("integer")))
+    return "forbids CONFIG";
+  // Before that, scripts ignore the setting.
+  return majorVersionIn(await readSourceInfo(client, "server")) >= 7
+    ? undefined
+    : "is not known to be Redis 7 or later";
+}
 
 export async function fence(client: Client): Promise<void> {
   const config = await readConfig(client, MIN_REPLICAS, MAX_LAG);
@@ -57,13 +72,13 @@ export const findFenced = ({ primaries }: SourceSide): Promise<readonly boolean[
 
 /** Runs `work` on the replicas, which a failover could promote. Resolves with a line for each on which that failed. */
 export async function onReplicas(source: SourceSide, work: (client: Client) => Promise<unknown>): Promise<string[]> {
-  const infos = await Promise.all(source.primaries.map(({ client }) => readInfo(client, "replication")));
+  const infos = await Promise.all(source.primaries.map(({ client }) => readSourceInfo(client, "replication")));
   const replicas = source.isCluster
     ? source.nodes.filter((node) => !source.primaries.some((primary) => addressOf(primary.node) === addressOf(node)))
     : source.primaries.flatMap(({ node }, i) => replicasIn(infos[i] ?? {}, node));
   const runOn = async (node: RedisAddress): Promise<string | undefined> => {
     await using client = await openRedis(node, REPLICA_TIMEOUT_MS);
-    const { role, master_replid: replid } = await readInfo(client, "replication");
+    const { role, master_replid: replid } = await readSourceInfo(client, "replication");
     // Behind NAT, an announced address may lead to an unrelated server.
     if (role !== "slave" || !infos.some((info) => info.master_replid === replid)) return "no replica of the source";
     await work(client);

@@ -54,7 +54,17 @@ export interface ScanProgress {
   readonly isScanning: boolean;
   /** Whether the source takes writes without sending notifications. */
   readonly isSilent: boolean;
+  /** Whether any notification has arrived. The follower of release 0.3.0 reports neither this nor the next two. */
+  readonly hasHeard: boolean;
+  /** Whether the source counts its commands, against which the notifications are set. */
+  readonly hasCounts: boolean;
+  /** Write commands that it has run, and whose class of notifications has never arrived. */
+  readonly unheard: readonly string[];
 }
+
+/** Whether `lagKeys` has all that changed, once no scan is due. */
+export const hearsAll = ({ hasCounts, isSilent, unheard }: Partial<ScanProgress>): boolean =>
+  !!hasCounts && !isSilent && unheard?.length === 0;
 
 /** Asks the follower to copy keys again (keys/requests.ts). */
 export interface CopyRequest {

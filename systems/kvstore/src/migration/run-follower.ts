@@ -5,13 +5,14 @@ import { isNoSpace } from "@coracle/base";
 import { pause } from "@coracle/base/async";
 import type { Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
-import { addressOf, type RedisAddress, readInfo } from "../redis/connection.ts";
+import { addressOf, type RedisAddress } from "../redis/connection.ts";
 import { ReplicaLink } from "../redis/replica-link.ts";
 import { itemsOf } from "../reply.ts";
 import { findCommand } from "../server/commands/commands.ts";
 import { keysOf } from "../server/keys-of.ts";
 import { randomId } from "./begin.ts";
 import { findForbidden, whyNoReplication } from "./check/facts.ts";
+import { readExclusions } from "./exclusions.ts";
 import type { Environment, Source } from "./follow/environment.ts";
 import type { FollowEvent } from "./follow/events.ts";
 import { isTransient } from "./follow/failures.ts";
@@ -24,6 +25,7 @@ import { KeyReader } from "./keys/key-reader.ts";
 import { Scanner } from "./scan/scanner.ts";
 import { closeAll } from "./sides.ts";
 import { askSource, readSource } from "./source.ts";
+import { isPrimary, readSourceInfo } from "./source-info.ts";
 
 export interface FollowOptions {
   readonly source: RedisAddress;
@@ -83,6 +85,7 @@ async function followWith(folder: SpoolFolder, options: FollowOptions, signal: A
       shards,
       heartbeats,
       keysOf: keysOfCommand,
+      exclusions: await readExclusions(first),
       skipsUnsupported,
       openSpools: (streams) => folder.open(streams, (dir) => onEvent({ kind: "damaged", dir })),
       openScanner: (feed) => new Scanner({ ...environment, shards }, feed),
@@ -129,9 +132,9 @@ function sourceAt(seed: RedisAddress): Source {
       return topology;
     },
     async history(node, signal) {
-      const info = await askSource(node, "INFO", readInfo, signal);
+      const info = await askSource(node, "INFO", readSourceInfo, signal);
       // Until it has loaded its data, a server shows a replication ID that it won't keep.
-      if (info.role === "master" && info.loading !== "1") return historyIn(info);
+      if (isPrimary(info) && info.loading !== "1") return historyIn(info);
       throw new KvStoreError("connection", `The Redis at ${addressOf(node)} is loading, or no longer a primary.`);
     },
     connect: ReplicaLink.open,

@@ -4,13 +4,14 @@
  */
 import { pause } from "@coracle/base/async";
 import { messageOf, unchangedRefusal } from "../errors.ts";
-import { addressOf, type RedisAddress, readInfo } from "../redis/connection.ts";
+import { addressOf, type RedisAddress } from "../redis/connection.ts";
 import { isConflict, isTransient } from "./follow/failures.ts";
 import { historyIn } from "./follow/resume.ts";
 import type { ImportRecord } from "./import-client.ts";
 import { heartbeatOf, positionOf } from "./progress.ts";
 import { type Addresses, openStoreSide } from "./sides.ts";
 import { askSource, readSource } from "./source.ts";
+import { readSourceInfo } from "./source-info.ts";
 import { statusOf } from "./status.ts";
 
 interface Identity {
@@ -66,7 +67,7 @@ export async function admitSource({ source, target }: Addresses, signal?: AbortS
 async function identify(seed: RedisAddress, signal?: AbortSignal): Promise<Identity> {
   try {
     const { primaries, nodes } = await readSource(seed, { signal });
-    const infos = await Promise.all(primaries.map(({ node }) => askSource(node, "INFO", readInfo, signal)));
+    const infos = await Promise.all(primaries.map(({ node }) => askSource(node, "INFO", readSourceInfo, signal)));
     const histories = infos.map(historyIn);
     return {
       ids: histories.flatMap(({ runId, replid }) => [runId, replid]).filter(Boolean),

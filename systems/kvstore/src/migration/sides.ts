@@ -3,11 +3,19 @@ import { addAbortListener } from "node:events";
 import { pause, withTimeout } from "@coracle/base/async";
 import type { Client, Target } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
-import { openRedis, type RedisAddress, readInfo } from "../redis/connection.ts";
+import { addressOf, openRedis, type RedisAddress } from "../redis/connection.ts";
 import type { ReplicationPoint } from "../redis/replica-link.ts";
-import { type ImportClient, ImportError, type ImportStatus, openImportClients } from "./import-client.ts";
-import { hasReached, isSettled } from "./progress.ts";
+import {
+  type ImportClient,
+  ImportError,
+  type ImportRecord,
+  type ImportStatus,
+  openImportClients,
+} from "./import-client.ts";
+import { KeyReader } from "./keys/key-reader.ts";
+import { hasReached, heartbeatOf, isSettled, positionOf } from "./progress.ts";
 import { readSource, type SourcePrimary, type SourceTopology } from "./source.ts";
+import { isPrimary, readSourceInfo } from "./source-info.ts";
 
 export interface Addresses {
   readonly source: RedisAddress;
@@ -24,6 +32,7 @@ export interface StoreSide extends AsyncDisposable {
 
 export interface OpenPrimary extends SourcePrimary {
   readonly client: Client;
+  readonly reader: KeyReader;
 }
 
 export interface SourceSide extends SourceTopology, AsyncDisposable {
@@ -54,9 +63,10 @@ export async function openStoreSide(target: Target): Promise<StoreSide> {
 export async function openSourceSide(seed: RedisAddress): Promise<SourceSide> {
   const topology = await readSource(seed);
   const primaries: OpenPrimary[] = [];
-  const close = () => closeAll(primaries.map(({ client }) => client));
+  const close = () => closeAll(primaries.flatMap(({ client, reader }) => [client, reader]));
   try {
-    for (const primary of topology.primaries) primaries.push({ ...primary, client: await openRedis(primary.node) });
+    for (const primary of topology.primaries)
+      primaries.push({ ...primary, client: await openRedis(primary.node), reader: new KeyReader(primary.node) });
   } catch (error) {
     await close();
     throw error;
@@ -73,11 +83,23 @@ export async function tryOnAll({ primaries }: SourceSide, ...words: readonly str
 export const readStreamEnds = ({ primaries }: SourceSide): Promise<readonly StreamEnd[]> =>
   Promise.all(
     primaries.map(async ({ client, stream }) => {
-      const info = await readInfo(client, "replication");
-      if (info.role !== "master") throw new KvStoreError("connection", "The source has failed over. Run this again.");
+      const info = await readSourceInfo(client, "replication");
+      if (!isPrimary(info)) throw new KvStoreError("connection", "The source has failed over. Run this again.");
       return { stream, replid: info.master_replid ?? "", offset: Number(info.master_repl_offset) };
     }),
   );
+
+/** Whether the record is of a copy of this source. One without replication IDs is known by its addresses. */
+export async function isCopyOf(source: SourceSide, record: ImportRecord | undefined): Promise<boolean> {
+  const ends = await readStreamEnds(source);
+  return source.primaries.every(({ stream, node }, i) => {
+    const replid = ends[i]?.replid;
+    return (
+      positionOf(record, stream)?.replid === replid &&
+      (replid || heartbeatOf(record)?.sources[stream] === addressOf(node))
+    );
+  });
+}
 
 /**
  * Waits until every shard has all that the source has acknowledged by now, and resolves with the id of that copy.

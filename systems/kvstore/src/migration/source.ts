@@ -3,8 +3,10 @@ import { createHash } from "node:crypto";
 import { type Client, formatReply } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import { type ClusterShard, shardsIn } from "../redis/cluster-slots.ts";
-import { addressOf, atNode, naming, openRedis, type RedisAddress, readInfo } from "../redis/connection.ts";
+import { addressOf, atNode, naming, openRedis, type RedisAddress } from "../redis/connection.ts";
+import { ReplyError } from "../reply.ts";
 import { SLOTS, type SlotRanges } from "../shards/slot.ts";
+import { isPrimary, PROBE_KEY, readSourceInfo } from "./source-info.ts";
 
 export interface SourcePrimary {
   /** The name of its replication stream. It comes from the slots, so a failover keeps it, and a resharding does not. */
@@ -35,6 +37,7 @@ export interface SourceOptions {
 
 const ALL_SLOTS: SlotRanges = [[0, SLOTS - 1]];
 const MAX_CHAINED_REPLICAS = 4;
+const PROBED_SLOTS = 32;
 
 /**
  * A replica leads to its primary, and each primary confirms its role and slots. Rejects with `connection` while one
@@ -98,19 +101,25 @@ async function firstView(seed: RedisAddress, fallbacks: readonly RedisAddress[],
 
 function viewOf(node: RedisAddress, signal?: AbortSignal): Promise<View> {
   const read = async (client: Client): Promise<View> => {
-    const info = await readInfo(client);
-    if (info.cluster_enabled === "1") {
-      const lines = info.role === "master" ? "" : formatReply(await client.call("CLUSTER", "NODES"));
+    const info = await readSourceInfo(client);
+    if (info.cluster_enabled ? info.cluster_enabled === "1" : await redirects(client)) {
+      const lines = isPrimary(info) ? "" : formatReply(await client.call("CLUSTER", "NODES"));
       const replicaOf = / myself,slave\S* (\w+)/.exec(lines)?.[1];
       return { node, shards: shardsIn(await client.call("CLUSTER", "SLOTS"), node), replicaOf };
     }
-    if (info.role === "master") return { node, runId: info.run_id };
+    if (isPrimary(info)) return { node, runId: info.run_id };
     if (info.master_host)
       return { node, upstream: atNode(node, { host: info.master_host, port: Number(info.master_port) }) };
     const text = `${addressOf(node)} is neither a primary nor a replica. If it is a Sentinel, name its primary instead.`;
     throw new KvStoreError("bad-config", text);
   };
   return askSource(node, "to describe itself", read, signal);
+}
+
+/** Whether it is one node of several. Taking it for the whole source would lose the keys of the others. */
+async function redirects(client: Client): Promise<boolean> {
+  const replies = await client.callEach(Array.from({ length: PROBED_SLOTS }, (_, i) => ["PTTL", `${PROBE_KEY}:${i}`]));
+  return replies.some((reply) => reply instanceof ReplyError && /^(MOVED|CLUSTERDOWN) /.test(reply.message));
 }
 
 /** Only a node's own line of CLUSTER NODES shows its open slots. */

@@ -3,6 +3,7 @@
 import type { Target } from "../client/client.ts";
 import { KvStoreError, messageOf } from "../errors.ts";
 import type { RedisAddress } from "../redis/connection.ts";
+import { Exclusions } from "./exclusions.ts";
 import { FENCE_NOTE, findFenced } from "./fence.ts";
 import type { ImportStatus } from "./import-client.ts";
 import { describeKey, type KeyId } from "./key-id.ts";
@@ -33,6 +34,8 @@ export interface MigrationStatus {
   readonly dump?: Pick<Progress, "loadedBytes" | "dumpBytes"> | undefined;
   /** Only where the source is followed by scan. */
   readonly scan?: Partial<ScanProgress> | undefined;
+  /** The patterns of --exclude. */
+  readonly excluded?: readonly string[] | undefined;
   /** Keys that must be copied again before a cutover, with the first few of them. */
   readonly marked?: { readonly count: number; readonly keys: readonly string[] } | undefined;
   /** Why a key was marked, even if it has been copied again since. */
@@ -76,6 +79,7 @@ export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
   const positions = positionsOf(statuses.map((status) => status.record));
   const marked = positions.flatMap((position) => position.marked ?? []);
   const isScanned = positions.some((position) => position.isScanned);
+  const { patterns } = Exclusions.of(record);
   const held = heartbeat && isHeld(record) ? HELD : undefined;
   return {
     phase,
@@ -84,6 +88,7 @@ export function statusOf(statuses: readonly ImportStatus[]): MigrationStatus {
     keys: statuses.reduce((sum, { keys }) => sum + keys, 0),
     dump: heartbeat && { loadedBytes: heartbeat.loadedBytes, dumpBytes: heartbeat.dumpBytes },
     scan: isScanned ? { ...heartbeat?.scan } : undefined,
+    excluded: patterns.length > 0 ? patterns : undefined,
     marked: heartbeat && summaryOf(marked),
     refusal: (positions.find((each) => each.marked) ?? positions.find((each) => each.refusal))?.refusal,
     restartReason: heartbeat?.reason,

@@ -4,16 +4,13 @@ import { KvStoreError } from "../errors.ts";
 import { itemsOf, type Reply } from "../reply.ts";
 import { readInfo } from "./connection.ts";
 
-export interface UsedCommand {
-  /** In lower case, such as `config|set`. */
-  readonly name: string;
-  readonly calls: number;
-  readonly isWrite: boolean;
-}
-
 /** The items of a flat list, two at a time. */
-export const pairsIn = (reply: Reply = null): (readonly [Reply, Reply])[] =>
-  itemsOf(reply).flatMap((item, i, items) => (i % 2 === 0 ? [[item, items[i + 1] ?? null] as const] : []));
+export function pairsIn(reply: Reply = null): (readonly [Reply, Reply])[] {
+  const items = itemsOf(reply);
+  const pairs: (readonly [Reply, Reply])[] = [];
+  for (let i = 0; i < items.length; i += 2) pairs.push([items[i] ?? null, items[i + 1] ?? null]);
+  return pairs;
+}
 
 /** A map, as RESP2 sends it. */
 export const fieldsIn = (reply: Reply = null): Record<string, Reply> =>
@@ -23,21 +20,29 @@ export const fieldsIn = (reply: Reply = null): Record<string, Reply> =>
 export const unlessRefused = (error: unknown): undefined | Promise<never> =>
   error instanceof KvStoreError && error.code === "refused" ? undefined : Promise.reject(error);
 
+/** Redis 6 takes one name at a time. */
 export async function readConfig(client: Client, ...names: readonly string[]): Promise<Record<string, string>> {
-  const pairs = pairsIn(await client.call("CONFIG", "GET", ...names));
+  const pairs = (await Promise.all(names.map((name) => client.call("CONFIG", "GET", name)))).flatMap(pairsIn);
   return Object.fromEntries(pairs.map((pair) => pair.map(formatReply)));
 }
 
-/** Since the server's start or CONFIG RESETSTAT, including the calls of scripts and transactions. */
-export async function readUsedCommands(client: Client): Promise<readonly UsedCommand[]> {
-  const used = Object.entries(await readInfo(client, "commandstats"))
-    .map(([field, text]) => ({ name: field.replace("cmdstat_", ""), calls: Number(/^calls=(\d+)/.exec(text)?.[1]) }))
-    .filter(({ calls }) => calls > 0);
-  if (used.length === 0) return [];
-  const described = itemsOf(await client.call("COMMAND", "INFO", ...used.map(({ name }) => name)));
+/**
+ * The calls of each command by the fields of INFO: since the server's start or CONFIG RESETSTAT, including those of scripts
+ * and transactions. Names are in lower case, such as `config|set`.
+ */
+export const callsIn = (info: Readonly<Record<string, string>>): ReadonlyMap<string, number> =>
+  new Map(
+    Object.entries(info)
+      .filter(([field, text]) => field.startsWith("cmdstat_") && /^calls=[1-9]/.test(text))
+      .map(([field, text]) => [field.replace("cmdstat_", "").toLowerCase(), Number(/\d+/.exec(text)?.[0])]),
+  );
+
+/** Which of the commands write. Undefined if the server describes none. */
+export async function readWrites(client: Client, names: readonly string[]): Promise<ReadonlySet<string> | undefined> {
+  const some = itemsOf(await client.call("COMMAND", "INFO", ...names));
   // A renamed command is counted under its first name, which only the list of all commands still has.
-  const writes = new Set(writesAmong(described.includes(null) ? itemsOf(await client.call("COMMAND")) : described));
-  return used.map(({ name, calls }) => ({ name: name.toLowerCase(), calls, isWrite: writes.has(name.toLowerCase()) }));
+  const described = some.includes(null) ? itemsOf(await client.call("COMMAND")) : some;
+  return described.length > 0 ? new Set(writesAmong(described)) : undefined;
 }
 
 /** The names, in lower case and including subcommands. */
@@ -50,8 +55,9 @@ const writesAmong = (commands: readonly Reply[]): string[] =>
 
 /** NaN if the server keeps no counts. Its replication offset would not do: pings and expiries raise that too. */
 export async function countWrites(client: Client): Promise<number> {
-  const used = await readUsedCommands(client);
-  return used.length === 0 ? Number.NaN : used.reduce((sum, { calls, isWrite }) => sum + (isWrite ? calls : 0), 0);
+  const calls = callsIn(await readInfo(client, "commandstats"));
+  const writes = calls.size > 0 && (await readWrites(client, [...calls.keys()]));
+  return writes ? [...writes].reduce((sum, name) => sum + (calls.get(name) ?? 0), 0) : Number.NaN;
 }
 
 /** The databases that have keys, by the fields of INFO. */

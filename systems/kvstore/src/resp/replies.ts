@@ -1,8 +1,10 @@
 /** Parses RESP2 replies from a byte stream, for the command line's client. */
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
+import { Views } from "../store/views.ts";
 
-const [CR, LF] = [13, 10];
+const [CR, LF, DOLLAR, ZERO, COLON] = [13, 10, 36, 48, 58];
+const MAX_DIGITS = 9;
 const SHORT_LINE = 12;
 /** The reply to COMMAND has eight levels. */
 const MAX_DEPTH = 32;
@@ -18,7 +20,9 @@ interface OpenList {
 export class ReplyParser {
   #chunks: Buffer[] = [];
   #input: Buffer = Buffer.alloc(0);
+  #views = new Views(this.#input);
   #at = 0;
+  #lineEnd = 0;
   /** The unparsed bytes of `#input` and `#chunks` together. */
   #unparsedBytes = 0;
   /** What has been parsed of the present reply. */
@@ -53,6 +57,7 @@ export class ReplyParser {
   #joinChunks(): void {
     if (this.#chunks.length === 0) return;
     this.#input = Buffer.concat([this.#input.subarray(this.#at), ...this.#chunks]);
+    this.#views = new Views(this.#input);
     this.#chunks = [];
     this.#at = 0;
   }
@@ -62,6 +67,28 @@ export class ReplyParser {
     const list = this.#lists.at(-1);
     if (list && list.items.length === list.length) return this.#lists.pop()?.items;
     if (this.#lists.length === MAX_DEPTH) throw notResp("its lists are nested too deep");
+    const sign = this.#input[this.#at];
+    const count = sign === DOLLAR || sign === COLON ? this.#digits() : -1;
+    if (count >= 0 && sign === DOLLAR) return this.#bulk(this.#lineEnd + 2, count);
+    if (count < 0) return this.#itemByLine();
+    this.#advanceTo(this.#lineEnd + 2);
+    return count;
+  }
+
+  /** Most lines are a sign and a small number, which needs no text. Returns -1 for any other, and sets `#lineEnd`. */
+  #digits(): number {
+    const [input, start] = [this.#input, this.#at + 1];
+    const end = Math.min(start + MAX_DIGITS + 1, input.length - 1);
+    for (let at = start, value = 0; at < end; at++) {
+      const digit = (input[at] as number) - ZERO;
+      this.#lineEnd = at;
+      if (digit < 0 || digit > 9) return at > start && input[at] === CR && input[at + 1] === LF ? value : -1;
+      value = 10 * value + digit;
+    }
+    return -1;
+  }
+
+  #itemByLine(): Reply | undefined {
     const short = shortLineAt(this.#input, this.#at);
     const lineEnd = short === undefined ? this.#input.indexOf("\r\n", this.#at) : this.#at + short.length;
     if (lineEnd < 0) return undefined;
@@ -85,7 +112,7 @@ export class ReplyParser {
       return undefined;
     }
     this.#advanceTo(end + 2);
-    return this.#input.subarray(start, end);
+    return this.#views.of(start, length);
   }
 
   #advanceTo(at: number): void {

@@ -1,9 +1,10 @@
 /** A Valkey to migrate from, and ways to write to it at chosen moments. */
+import { pause } from "@coracle/base/async";
 import { programIn, until } from "@coracle/testing";
 import { vi } from "vitest";
 import { Client, type Target } from "../../src/client/client.ts";
 import { readMigrationStatus } from "../../src/migration/status.ts";
-import { openRedis, parseRedisUrl } from "../../src/redis/connection.ts";
+import { openRedis, parseRedisUrl, type RedisAddress } from "../../src/redis/connection.ts";
 import { send, wordsOf } from "./conversation.ts";
 import { Following } from "./following.ts";
 import { startRedisAt } from "./redis-server.ts";
@@ -13,15 +14,22 @@ export const VALKEY = programIn("VALKEY_9", "valkey-server 9");
 export const MANAGED = ["psync", "sync", "config"].map((name) => `--rename-command ${name} hidden-${name}`).join(" ");
 export const PATIENT = { maxPauseMs: 30_000, waitMs: 30_000 };
 
-export async function startSource(flags = "") {
-  const server = await startRedisAt(
-    VALKEY as string,
-    ...wordsOf(`--repl-diskless-sync-delay 0 --shutdown-timeout 0 ${flags}`),
-  );
+export async function startSource(flags = "", program = VALKEY) {
+  const quick = program === VALKEY ? "--repl-diskless-sync-delay 0 --shutdown-timeout 0 " : "";
+  const server = await startRedisAt(program as string, ...wordsOf(quick + flags));
   const run = async (...lines: string[]) => (await send(server.port, ...lines.map(wordsOf))).join("\n");
   const says = (line: string, text: string) => until(async () => (await run(line)).includes(text), text);
+  /** Writes until the returned function is called. */
+  const repeat = (linesOf: (round: number) => string[]) => {
+    const stopping = new AbortController();
+    const write = async () => {
+      for (let round = 0; !stopping.signal.aborted; await pause(20)) await run(...linesOf(round++));
+    };
+    const writing = write();
+    return () => Promise.all([stopping.abort(), writing]);
+  };
   const url = `redis://127.0.0.1:${server.port}`;
-  return { ...server, run, says, url, source: parseRedisUrl(url) };
+  return { ...server, run, says, repeat, url, source: parseRedisUrl(url) };
 }
 
 export type Source = Awaited<ReturnType<typeof startSource>>;
@@ -32,6 +40,13 @@ export const reachFollowing = (target: Target) =>
 export async function follow({ source }: Source, target: Target): Promise<Following> {
   const following = await Following.begin(source, target);
   await following.caughtUp();
+  return following;
+}
+
+/** Resolves once the first copy is done. A scan has no offset to wait for. */
+export async function scan(source: RedisAddress, target: Target): Promise<Following> {
+  const following = await Following.begin(source, target);
+  await Promise.race([reachFollowing(target), following.ended.then((why) => Promise.reject(why))]);
   return following;
 }
 

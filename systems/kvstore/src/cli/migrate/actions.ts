@@ -36,6 +36,7 @@ export interface MigrateFlags extends SourceFlags {
   readonly quick?: boolean;
   readonly replace?: string;
   readonly skipUnsupported?: boolean;
+  readonly exclude?: readonly string[];
   readonly mend?: boolean;
   readonly dryRun?: boolean;
   readonly force?: boolean;
@@ -69,7 +70,12 @@ export const ACTIONS = {
   async check(call) {
     const report = progressReporter();
     const onProgress = (keys: number) => report(`${keys} keys checked`);
-    const result = await check({ ...addressesOf(call), isQuick: call.flags.quick, onProgress });
+    const result = await check({
+      ...addressesOf(call),
+      isQuick: call.flags.quick,
+      exclude: call.flags.exclude,
+      onProgress,
+    });
     return { json: result, lines: checkLines(result), isFailure: result.findings.some(isError) };
   },
   async follow(call) {
@@ -154,6 +160,7 @@ function cutoverOptions(call: Invocation): CutoverOptions {
     waitMs: wait * 1000,
     onWait: (phase) => report(`Waiting up to ${wait} s (--wait) for the store to catch up. Phase: ${phase}.`),
     onEstimate: (estimate) => note(estimateLine(estimate)),
+    onAdvice: (text) => note(warningLine(text)),
     onCompared: (keys) => report(`${keys} keys compared`),
     areWritersStopped,
     signal: stopSignal(),
@@ -163,7 +170,7 @@ function cutoverOptions(call: Invocation): CutoverOptions {
 /** Checks and begins a migration, unless it is under way. */
 async function begin(call: Invocation): Promise<void> {
   const { source, target } = addressesOf(call);
-  const { replace, force } = call.flags;
+  const { replace, force, exclude } = call.flags;
   const status = await readMigrationStatus(target);
   // A follower that is restarted with the same flags must not replace the store that has taken over.
   if (status.phase === "finished")
@@ -173,8 +180,9 @@ async function begin(call: Invocation): Promise<void> {
     target,
     source: addressOf(source),
     replace: replace ? save(replace) : false,
+    exclude,
     async check() {
-      const { findings } = await check({ source, target, isQuick: true });
+      const { findings } = await check({ source, target, exclude, isQuick: true });
       for (const finding of findings) note(findingLine(finding));
       if (findings.some(isError) && !force)
         throw unchangedRefusal("The check found errors. To begin all the same, add --force.");

@@ -36,7 +36,7 @@ export function addMigrate(program: Command, target: () => Target): void {
         await runAction(name, { flags: command.optsWithGlobals<MigrateFlags>(), target });
       });
 
-  add("check", "name what won't work, and change nothing").option(
+  withExclude(add("check", "name what won't work, and change nothing")).option(
     "--quick",
     "don't check the keys, for which the source makes a dump, or is scanned",
   );
@@ -60,14 +60,21 @@ export function addMigrate(program: Command, target: () => Target): void {
       1500,
     )
     .option("--wait <seconds>", "how long to wait for a small lag first", parseWhole, 60)
-    .option("--dry-run", "only say how long writers would wait")
+    .option("--dry-run", "rehearse it beside the writers, and say how long they would wait")
     .option("--without-source", "if the source is lost: serve the copy, which may lack its last writes")
     .option("--writers-stopped", "for a source that forbids CONFIG: only check that it runs no writes");
   add("abort", "drop the copy, and lift the fence of an interrupted cutover");
 }
 
+const withExclude = (command: Command): Command =>
+  command.option(
+    "--exclude <pattern>",
+    "leave out the keys that match, as for SCAN; may be repeated",
+    (pattern: string, earlier: readonly string[] = []) => [...earlier, pattern],
+  );
+
 const withBeginning = (command: Command): Command =>
-  command
+  withExclude(command)
     .option("--replace <folder>", "delete the store's present keys, after saving a backup of them in the folder")
     .option("--skip-unsupported", "leave out unsupported data that is no key, such as a module's indexes")
     .option("--force", "begin although the check finds errors");

@@ -5,6 +5,7 @@ import type { Finding } from "../../migration/check/rules.ts";
 import { type Comparison, MAX_LISTED } from "../../migration/compare/compare.ts";
 import type { Estimate } from "../../migration/compare/estimate.ts";
 import type { CutoverResult } from "../../migration/cutover/cutover.ts";
+import { hearsAll, type ScanProgress } from "../../migration/progress.ts";
 import { describeMarked, MAX_MEASURED_LAG_MS, type MigrationStatus } from "../../migration/status.ts";
 import { humanBytes } from "../../server/info/fields.ts";
 
@@ -18,13 +19,18 @@ export function checkLines({ server, primaries, keys, areKeysChecked, findings }
   const errors = findings.filter(isError).length;
   const summary = `${counted(errors, "error")}, ${counted(findings.length - errors, "warning")}.`;
   return [
-    `${server} with ${counted(keys, "key")}${primaries > 1 ? ` on ${primaries} primaries` : ""}.`,
+    `${server} with ${keys === undefined ? "an unknown number of keys" : counted(keys, "key")}${primaries > 1 ? ` on ${primaries} primaries` : ""}.`,
     ...findings.map(findingLine),
     areKeysChecked ? summary : `${summary} The keys were not checked.`,
   ];
 }
 
-const SILENT = "repeated scans, since no notifications arrive: add EA to the source's notify-keyspace-events";
+function methodText({ isSilent, hasHeard, unheard = [] }: Partial<ScanProgress>): string {
+  const advice = "add EA to notify-keyspace-events, if the source has that setting";
+  if (isSilent) return `repeated scans, since no notifications arrive: ${advice}`;
+  if (unheard.length > 0) return `repeated scans, since no notifications arrive for ${unheard.join(", ")}: ${advice}`;
+  return hasHeard ? "scan, with keyspace notifications" : "scan; no keyspace notification is known to have arrived";
+}
 
 export function statusLines(status: MigrationStatus): string[] {
   const { phase, message, source, keys, dump, restartReason, problem, isFenced, scan, marked, refusal } = status;
@@ -32,7 +38,8 @@ export function statusLines(status: MigrationStatus): string[] {
   const rows = {
     phase,
     source: isFenced ? `${source}, fenced: it refuses writes` : source,
-    method: scan && (scan.isSilent ? SILENT : "scan, with keyspace notifications"),
+    method: scan && methodText(scan),
+    excluded: status.excluded?.join(" "),
     keys: `${keys}`,
     dump: isLoading && `${humanBytes(dump.loadedBytes)} of ${humanBytes(dump.dumpBytes)} loaded`,
     lag: phase === "following" && lagText(status),
@@ -49,6 +56,7 @@ export const needsAttention = (status: MigrationStatus): boolean =>
   ["stopped", "failed", "finishing", "aborting"].includes(status.phase) || !!status.problem || !!status.marked;
 
 function lagText({ lagBytes, lagMs, problem, scan }: MigrationStatus): string {
+  if (scan && !hearsAll(scan)) return "unknown, since writes may go unnoticed: cutover --dry-run compares a sample";
   if (scan)
     return scan.isScanning
       ? "unknown until all keys are scanned again"
@@ -74,9 +82,12 @@ export function comparisonLines(comparison: Comparison): string[] {
   ];
 }
 
-export const estimateLine = ({ keys, sampledKeys, durationMs }: Estimate): string =>
-  `Comparing ${counted(keys, "key")} will take about ${(durationMs / 1000).toFixed(1)} s, by a sample of ${sampledKeys}. ` +
-  `Keys that differ add to that${sampledKeys < keys ? ", and so do large keys outside the sample" : ""}.`;
+export const estimateLine = ({ keys, sampledKeys, differingShare, durationMs }: Estimate): string =>
+  `Comparing ${counted(keys, "key")} will take about ${(durationMs / 1000).toFixed(1)} s, by a sample of ${sampledKeys}.` +
+  (differingShare > 0
+    ? ` About ${Number((100 * differingShare).toPrecision(2))}% differ, and copying them is included.`
+    : "") +
+  (sampledKeys < keys ? " Large keys outside the sample add to that." : "");
 
 export function cutoverLines({ keys, comparison, pauseMs, unfenceCommand, warnings }: CutoverResult): string[] {
   const pause = pauseMs === undefined ? "" : ` Writes paused for ${pauseMs} ms.`;

@@ -2,20 +2,16 @@
 
 import { type Client, formatReply } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
-import { readInfo } from "../../redis/connection.ts";
-import {
-  fieldsIn,
-  pairsIn,
-  readConfig,
-  readUsedCommands,
-  type UsedCommand,
-  unlessRefused,
-} from "../../redis/queries.ts";
+import { callsIn, fieldsIn, pairsIn, readConfig, unlessRefused } from "../../redis/queries.ts";
 import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
-import { MIN_REPLICAS } from "../fence.ts";
+import { MIN_REPLICAS, whyNoFence } from "../fence.ts";
 import type { ImportClient } from "../import-client.ts";
+import { PATTERN } from "../scan/notifications.ts";
 import { hasSentinel } from "../sentinel.ts";
-import type { SourceSide, StoreSide } from "../sides.ts";
+import type { OpenPrimary, SourceSide, StoreSide } from "../sides.ts";
+import { askSource } from "../source.ts";
+import { majorVersionIn, PROBE_KEY, readDatabases, readSourceInfo } from "../source-info.ts";
+import { classify, type UsedCommand } from "../write-commands.ts";
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -26,6 +22,10 @@ export interface SourceFacts {
   readonly modules: readonly string[] | undefined;
   readonly users: readonly string[] | undefined;
   readonly hasSentinel: boolean;
+  readonly databases: readonly number[];
+  /** Why it can't be fenced. */
+  readonly noFence: string | undefined;
+  readonly canSubscribe: boolean;
   /** The error of each command that is not allowed. */
   readonly forbidden: Readonly<Partial<Record<keyof typeof PROBES, string>>>;
 }
@@ -57,22 +57,22 @@ const SOURCE_SETTINGS = [...SHARED_SETTINGS, MIN_REPLICAS, "client-output-buffer
 const PROBES = {
   PSYNC: ["?", "probe"],
   REPLCONF: ["listening-port", "probe"],
-  "CONFIG SET": [MIN_REPLICAS, "probe"],
   "CLIENT PAUSE": ["probe"],
   "CLIENT KILL": ["ID", "probe"],
   SCAN: ["probe"],
-  // This one only reads.
-  DUMP: ["kvstore:probe"],
+  // These change nothing.
+  DUMP: [PROBE_KEY],
+  PTTL: [PROBE_KEY],
+  PEXPIRETIME: [PROBE_KEY],
+  SELECT: ["0"],
 } as const;
 const ALLOWED = /integer|greater than 0|syntax error|invalid cursor|^(MOVED|ASK|CLUSTERDOWN)/;
 const NOT_NOW = /^(LOADING|BUSY|NOMASTERLINK|MASTERDOWN) /;
 
-export const isSupported = (info: Fields): boolean => Number.parseInt(info.redis_version ?? "", 10) >= 7;
-
 export async function readFacts(source: SourceSide, store: StoreSide): Promise<Facts> {
   const statuses = await store.statuses();
   return {
-    primaries: await Promise.all(source.primaries.map(({ client }) => readSourceFacts(client))),
+    primaries: await Promise.all(source.primaries.map(readSourceFacts)),
     isCluster: source.isCluster,
     isResharding: source.isResharding,
     shards: await Promise.all(store.shards.map(readShardFacts)),
@@ -85,12 +85,18 @@ export async function readFacts(source: SourceSide, store: StoreSide): Promise<F
 const textsIn = (reply: Reply = null): string[] => itemsOf(reply).map(formatReply);
 const namesIn = (reply: Reply): string[] => itemsOf(reply).map((item) => formatReply(fieldsIn(item).name ?? ""));
 
-async function readSourceFacts(client: Client): Promise<SourceFacts> {
-  const info = await readInfo(client);
+async function readSourceFacts({ client, node }: OpenPrimary): Promise<SourceFacts> {
+  const info = await readSourceInfo(client);
+  const used = [...callsIn(await readSourceInfo(client, "commandstats")).keys()];
   return {
     info,
     config: await readConfig(client, ...SOURCE_SETTINGS).catch(unlessRefused),
-    commands: await readUsedCommands(client).catch(unlessRefused),
+    commands: used.length > 0 ? await classify(client, used) : undefined,
+    databases: await readDatabases(client),
+    noFence: await whyNoFence(client),
+    canSubscribe:
+      (await askSource(node, "PSUBSCRIBE", (own) => own.call("PSUBSCRIBE", PATTERN)).then(Boolean, unlessRefused)) ??
+      false,
     modules: await client.call("MODULE", "LIST").then(namesIn, unlessRefused),
     users: await client.call("ACL", "USERS").then(textsIn, unlessRefused),
     hasSentinel: await hasSentinel(client),
@@ -101,11 +107,15 @@ async function readSourceFacts(client: Client): Promise<SourceFacts> {
 export const whyNoReplication = (forbidden: SourceFacts["forbidden"]): string | undefined =>
   forbidden.PSYNC ?? forbidden.REPLCONF;
 
+export const whyNoScan = (forbidden: SourceFacts["forbidden"]): string | undefined =>
+  forbidden.SCAN ?? forbidden.DUMP ?? forbidden.PTTL;
+
 export async function findForbidden(client: Client): Promise<SourceFacts["forbidden"]> {
-  // An older Redis would answer the probe of PSYNC with a dump.
-  if (!isSupported(await readInfo(client, "server"))) return {};
+  const info = await readSourceInfo(client, "server", "replication");
   const forbidden: Record<string, string> = {};
-  for (const [command, args] of Object.entries(PROBES)) {
+  // An older Redis would answer the probe of PSYNC with a dump.
+  if (!(majorVersionIn(info) >= 7 && info.master_replid)) forbidden.PSYNC = "that needs Redis 7, and INFO replication";
+  for (const [command, args] of Object.entries(PROBES).filter(([name]) => !forbidden[name])) {
     const [reply] = await client.callEach([[...command.split(" "), ...args]]);
     if (reply instanceof ReplyError && NOT_NOW.test(reply.message)) throw new KvStoreError("refused", reply.message);
     if (reply instanceof ReplyError && !ALLOWED.test(reply.message))

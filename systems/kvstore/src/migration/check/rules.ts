@@ -1,11 +1,13 @@
 /** Decides from the facts what would stop a migration, or surprise its applications. Pure. */
 
-import { keyspaceIn, type UsedCommand } from "../../redis/queries.ts";
+import { keyspaceIn } from "../../redis/queries.ts";
 import { humanBytes } from "../../server/info/fields.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
 import { isFence, MIN_REPLICAS } from "../fence.ts";
 import { SENTINEL_ADVICE } from "../sentinel.ts";
-import { type Facts, isSupported, SHARED_SETTINGS, type SourceFacts, whyNoReplication } from "./facts.ts";
+import { majorVersionIn } from "../source-info.ts";
+import { OPERATIONAL, type UsedCommand } from "../write-commands.ts";
+import { type Facts, SHARED_SETTINGS, type SourceFacts, whyNoReplication, whyNoScan } from "./facts.ts";
 
 export interface Finding {
   /** An error would stop the migration, or break an application. */
@@ -21,13 +23,10 @@ const error = (message: string): Verdict => ({ level: "error", message });
 const warning = (message: string): Verdict => ({ level: "warning", message });
 
 const MIN_BUFFER_BYTES = 64 * 1024 * 1024;
-/** Used by replicas and operators, not by applications. */
-const OPERATIONAL =
-  /^(p?sync|replconf|replicaof|slaveof|(bg)?save|bgrewriteaof|shutdown|debug|migrate|restore-asking|lolwut|(cluster|module|memory|latency|config|commandlog)\|.*)$/;
 /** Writes whose result depends on another key. The follower can't split them between shards. */
 const BETWEEN_KEYS =
   /^(rename(nx)?|copy|b?lmove|b?rpoplpush|([sz]\w+|geosearch)store|bitop|pfmerge|sort|georadius(bymember)?)$/;
-const RESET_ADVICE = "If that is past, run CONFIG RESETSTAT on the source.";
+const RESET_ADVICE = "If that is past, begin the migration with --force.";
 
 const namesOf = (commands: readonly UsedCommand[]): string =>
   commands
@@ -39,27 +38,41 @@ const total = (values: readonly unknown[]): number => values.reduce((sum: number
 
 const RULES: Readonly<Record<string, Rule>> = {
   *version({ info }) {
-    if (!isSupported(info))
-      yield error(`Redis ${info.redis_version} is older than 7.0. Upgrade it, or copy it with kvstore restore.`);
+    if (majorVersionIn(info) < 6)
+      yield error(
+        `Redis ${info.redis_version} is older than 6.0. Upgrade it, or load a snapshot with kvstore restore.`,
+      );
   },
-  *scan({ forbidden, config, commands }) {
+  *scan({ forbidden, config, canSubscribe }) {
     const refusal = whyNoReplication(forbidden);
     if (!refusal) return;
-    const lacking = forbidden.SCAN ?? forbidden.DUMP;
+    const lacking = whyNoScan(forbidden);
     if (lacking)
       return yield error(
-        `The source forbids replication, and also SCAN or DUMP (${lacking}). Export a snapshot, and load it with kvstore restore.`,
+        `The source forbids replication, and also SCAN, DUMP or PTTL (${lacking}). Allow them for its user, or export a snapshot and load it with kvstore restore.`,
       );
     yield warning(
       `The source forbids replication (${refusal}), so it is followed by scan. At the cutover, writers wait until all keys are compared.`,
     );
     const events = config?.["notify-keyspace-events"];
-    if (!(events?.includes("A") && /[KE]/.test(events)))
+    if (!canSubscribe)
       yield warning(
-        `notify-keyspace-events ${events === undefined ? "can't be read" : `is "${events}"`}. Add EA to it in the source's settings, or the cutover has more to copy.`,
+        "The source forbids PSUBSCRIBE, so it is scanned again and again, and the cutover has more to copy.",
       );
-    if (!commands && !config)
-      yield error("Without CONFIG, INFO commandstats or COMMAND, no cutover can tell that the writers have stopped.");
+    else if (!(events?.includes("A") && /[KE]/.test(events)))
+      yield warning(
+        `notify-keyspace-events ${events === undefined ? "can't be read" : `is "${events}"`}. It needs EA in the source's settings, or the cutover has more to copy. The status will say what is missing.`,
+      );
+    if (forbidden.PEXPIRETIME)
+      yield warning("The source lacks PEXPIRETIME, so expiries are copied and compared to within a second.");
+  },
+  *info({ info, forbidden }) {
+    if (!info.master_replid)
+      yield warning(
+        "The source hides INFO replication. Make sure that you name its primary. If it loses its data, so does the copy.",
+      );
+    if (forbidden.SELECT?.startsWith("NOPERM") && keyspaceIn(info).length === 0)
+      yield warning("The source lists no databases, and forbids SELECT. Only database 0 is copied.");
   },
   *replication({ forbidden, info, config, hasSentinel }, { isResharding }) {
     if (isResharding) yield error("The source is moving slots. Let that end first.");
@@ -77,7 +90,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       );
   },
   *commands({ commands }, { shards }) {
-    if (!commands) yield warning("Not checked: the source forbids INFO commandstats or COMMAND.");
+    if (!commands) yield warning("Not checked: the source has no INFO commandstats.");
     const missing = (commands ?? []).filter(({ name }) => !OPERATIONAL.test(name) && !shards[0]?.commands.has(name));
     const [writes, others] = [missing.filter(({ isWrite }) => isWrite), missing.filter(({ isWrite }) => !isWrite)];
     if (writes.length > 0)
@@ -93,9 +106,9 @@ const RULES: Readonly<Record<string, Rule>> = {
       .join(", ");
     if (names) yield warning(`The source has loaded ${names}. A module's key blocks the cutover.`);
   },
-  *databases({ info, commands = [] }, { isSharded }) {
+  *databases({ databases, commands = [] }, { isSharded }) {
     const limit = isSharded ? "A store with shards has only database 0" : `The last database is ${DATABASES - 1}`;
-    for (const { database } of keyspaceIn(info))
+    for (const database of databases)
       if (database >= (isSharded ? 1 : DATABASES))
         yield error(`${limit}, and the source has keys in database ${database}.`);
     const used = namesOf(commands.filter(({ name }) => name === "move" || name === "swapdb"));
@@ -112,10 +125,14 @@ const RULES: Readonly<Record<string, Rule>> = {
     if (used && shards.length > 1)
       yield warning(`The source has run ${used}. With keys on two shards, the store refuses that.`);
   },
-  *cutover({ forbidden, config }) {
+  *cutover({ forbidden, config, noFence, commands }) {
     if (isFence(config?.[MIN_REPLICAS])) yield error("A cutover has fenced the source, so its data may be outdated.");
-    if (!config || forbidden["CONFIG SET"])
-      yield warning("The source forbids CONFIG, so it can't be fenced. The cutover will need --writers-stopped.");
+    if (noFence)
+      yield warning(`The source ${noFence}, so it can't be fenced. The cutover will need --writers-stopped.`);
+    if (noFence && !commands)
+      yield warning(
+        "The source counts no commands, so the cutover compares all keys once more to see that writers have stopped.",
+      );
     if (forbidden["CLIENT PAUSE"])
       yield warning("The source forbids CLIENT PAUSE, so keys that keep changing can't be compared.");
     if (forbidden["CLIENT KILL"]) yield warning("The source forbids CLIENT KILL, so its clients will stay connected.");
@@ -130,7 +147,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     if (!config) return yield warning("Not checked: the source forbids CONFIG GET.");
     for (const name of SHARED_SETTINGS)
       for (const ours of shards.map((shard) => shard.config[name]))
-        if (ours !== config[name])
+        if (name in config && ours !== config[name])
           yield warning(`${name} is "${config[name]}" on the source, and "${ours}" in the store.`);
   },
   *scripts({ info }) {

@@ -1,6 +1,7 @@
 /** Compares all keys and function libraries of the source and the store, while the follower runs. */
 import { pause } from "@coracle/base/async";
 import { KvStoreError } from "../../errors.ts";
+import { Exclusions } from "../exclusions.ts";
 import { describeKey, keyIdOf } from "../key-id.ts";
 import { CopyRequests } from "../keys/requests.ts";
 import { isHeld } from "../progress.ts";
@@ -16,7 +17,7 @@ import {
 import { lockSource } from "../source-lock.ts";
 import { HELD, statusOf, wrongPhase } from "../status.ts";
 import { DatabaseComparison, type DatabaseSides, type Tally } from "./database.ts";
-import { compareLibraries, nodesOf, readTraits, usedDatabases } from "./sides.ts";
+import { compareLibraries, libraryProblems, nodesOf, readTraits, usedDatabases } from "./sides.ts";
 
 export interface CompareOptions extends Addresses {
   /** The longest pause of the source's writers, for keys that keep changing. 0 leaves those keys uncompared. */
@@ -67,9 +68,11 @@ export async function compare(options: CompareOptions): Promise<Comparison> {
     isScanned: !!status.scan,
     maxPauseMs: options.maxPauseMs,
     whilePaused: pauserOf(source, options.maxPauseMs, result.pausesMs),
-    ...(await readTraits(source)),
+    ...(await readTraits(source, Exclusions.of(record))),
   };
   await shared.catchUp();
+  const { errors, warnings } = await libraryProblems(source);
+  result.uncomparedKeys = result.uncompared.push(...errors, ...warnings);
   result.differences.push(...(await compareLibraries(nodesOf(source, store, 0), shared.catchUp)));
   for (const database of await usedDatabases(source, store)) {
     const copyAgain = options.mends

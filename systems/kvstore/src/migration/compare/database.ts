@@ -5,9 +5,9 @@
  */
 
 import { ReplyError } from "../../reply.ts";
-import { differenceOf, type KeyDigest, readDigest } from "./digests.ts";
-import { BATCH_KEYS, batchesOf, callOn, missingOn, nodeOf, readEach, scanKeys } from "./keyspace.ts";
-import type { Nodes, Traits } from "./sides.ts";
+import { differenceOf, type KeyDigest } from "./digests.ts";
+import { BATCH_KEYS, batchesOf, missingOn, nodeOf, scanKeys } from "./keyspace.ts";
+import { type Nodes, readDigests, type Traits } from "./sides.ts";
 
 export interface DatabaseSides extends Nodes, Traits {
   readonly maxPauseMs: number;
@@ -82,7 +82,7 @@ export class DatabaseComparison {
   }
 
   async #scan(side: "source" | "store", findSuspects: (keys: readonly Buffer[]) => Promise<Buffer[]>): Promise<void> {
-    for await (const keys of scanKeys(this.#sides[side])) {
+    for await (const keys of scanKeys(this.#sides[side], this.#sides.exclusions)) {
       if (this.#tally.isFull()) return;
       this.#suspects.push(...(await findSuspects(keys)));
       this.#tally.count(side, keys.length);
@@ -102,11 +102,11 @@ export class DatabaseComparison {
 
   async #judgeWatched(key: Buffer): Promise<void> {
     const node = nodeOf(this.#sides.source, key);
-    await callOn(node, "WATCH", key);
+    const [watching] = await node.read([["WATCH", key]]);
     const [mismatch] = await this.#mismatches([key], true);
     const [, executed] = await node.read([["MULTI"], ["EXEC"]]);
     if (!mismatch) return;
-    const stoodStill = Array.isArray(executed) && !mismatch.hasChanged;
+    const stoodStill = !(watching instanceof ReplyError) && Array.isArray(executed) && !mismatch.hasChanged;
     if (stoodStill && !this.#isOverdue(mismatch)) this.#report(mismatch);
     else if (this.#hot.size < MAX_HOT_KEYS && mismatch.readMs < this.#sides.maxPauseMs)
       this.#hot.set(key.toString("latin1"), key);
@@ -165,8 +165,7 @@ export class DatabaseComparison {
   }
 
   #digests(side: "source" | "store", keys: readonly Buffer[], isLarge: boolean): Promise<readonly Digest[]> {
-    const { hasFieldExpiry } = this.#sides;
-    return readEach(this.#sides[side], keys, (key) => readDigest(key, { isLarge, hasFieldExpiry }));
+    return readDigests(this.#sides, side, keys, { isLarge });
   }
 }
 

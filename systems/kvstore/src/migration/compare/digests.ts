@@ -1,26 +1,32 @@
 /**
- * Reduces a key to a digest that is the same on Redis and kvstore. DUMP would not do, since encodings differ. Each
- * reader yields commands and gets their replies, so that the readers of many keys can share a pipeline.
+ * Reduces a key to a digest that is the same on Redis and kvstore. It uses the reads that applications use, and so
+ * also checks the parser of dumps, which made the copy. Each reader yields commands and gets their replies, so that the
+ * readers of many keys can share a pipeline.
  */
 
 import { hash } from "node:crypto";
 import { formatReply } from "../../client/client.ts";
 import type { Words } from "../../rdb/commands.ts";
 import { fieldsIn, pairsIn } from "../../redis/queries.ts";
-import { itemsOf, type Reply, replyBytes } from "../../reply.ts";
+import { itemsOf, type Reply, ReplyDouble, replyBytes } from "../../reply.ts";
 import { MAX_FIELD_TIME_MS } from "../../store/collections/fields/edits.ts";
 import { DENSE_BYTES, HEADER_BYTES } from "../../store/hyperloglog/dense.ts";
 import { denseCopyOf } from "../../store/hyperloglog/sketch.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
+import { Checksum, framed, MAX_UNHASHED_LENGTH, UnorderedChecksum } from "./checksum.ts";
 
 export interface KeyDigest {
   /** `none` for a missing key. */
   readonly type: string;
   readonly expiresAt: number;
+  /** Whether that comes from PTTL. */
+  readonly isApproximate?: boolean;
   readonly value: string;
   /** The earliest expiry of the key or its fields. Infinite if there is none. */
   readonly firstExpiry: number;
 }
+
+type ComparedDigest = Omit<KeyDigest, "firstExpiry">;
 
 export interface ReadOptions {
   /** Its items may be large too, so the first page has only one. */
@@ -34,22 +40,13 @@ export type Reading<T> = Generator<readonly Words[], T, readonly Reply[]>;
 /** May return the earliest expiry of a field. */
 type ValueReader = (key: Buffer, sum: Checksum, options: ReadOptions) => Reading<number> | Reading<void>;
 
-const PAGE_BYTES = 1024 * 1024;
+export const PAGE_BYTES = 1024 * 1024;
 const MAX_PAGE_ITEMS = 1000;
 const PAGE_GROWTH = 8;
 const NEVER = Number.POSITIVE_INFINITY;
 
-const MAX_UNHASHED_LENGTH = 1024;
-
-/** Of a sequence of texts. Most values are so short that comparing them whole costs less than hashing them. */
-class Checksum {
-  text = "=";
-
-  update(part: string): void {
-    this.text += part;
-    if (this.text.length > MAX_UNHASHED_LENGTH) this.text = `#${hash("sha256", this.text)}`;
-  }
-}
+/** How far an expiry that was computed from PTTL may be off. */
+export const TTL_TOLERANCE_MS = 1000;
 
 export function* readDigest(key: Buffer, options: ReadOptions): Reading<KeyDigest> {
   const [reply = null, expiry] = yield [
@@ -58,21 +55,40 @@ export function* readDigest(key: Buffer, options: ReadOptions): Reading<KeyDiges
   ];
   const [type, sum] = [formatReply(reply), new Checksum()];
   const read = READERS.get(type);
-  const firstExpiry = Math.min(dueAt(expiry), (read && (yield* read(key, sum, options))) || NEVER);
-  const hasNoFields = type === "hash" && sum.text === "=0";
-  if (options.expiredBy !== undefined && (dueAt(expiry) <= options.expiredBy || hasNoFields))
-    return { type: "none", expiresAt: -2, value: new Checksum().text, firstExpiry: NEVER };
+  const fieldExpiry = (read && (yield* read(key, sum, options))) || NEVER;
+  return digestOf(type, sum, Number(expiry), fieldExpiry, options);
+}
+
+export const MISSING: KeyDigest = { type: "none", expiresAt: -2, value: new Checksum().text, firstExpiry: NEVER };
+
+/** `expiry` is -1 if the key has none. */
+export function digestOf(
+  type: string,
+  sum: Checksum,
+  expiry: number,
+  fieldExpiry: number,
+  options: ReadOptions,
+): KeyDigest {
+  const hasNoFields = type === "hash" && sum.text === MISSING.value;
+  if (options.expiredBy !== undefined && (dueAt(expiry) <= options.expiredBy || hasNoFields)) return MISSING;
+  const firstExpiry = Math.min(dueAt(expiry), fieldExpiry);
   return { type, expiresAt: timeIn(expiry), value: sum.text, firstExpiry };
 }
 
 const timeIn = (reply: Reply = -1): number => Math.min(Number(reply), MAX_TIME_MS);
 const dueAt = (reply: Reply = -1): number => (Number(reply) < 0 ? NEVER : Number(reply));
 
-/** Tells items apart by their lengths. */
-function framed(reply: Reply = null): string {
-  if (Array.isArray(reply)) return `*${reply.length} ${reply.map(framed).join("")}`;
-  const text = Buffer.isBuffer(reply) ? reply.toString("latin1") : String(reply);
-  return `${text.length} ${text}`;
+/** As IMPORT DIGEST sends it. */
+export const textOfDigest = ({ type, expiresAt, value }: KeyDigest): string => `${type} ${expiresAt} ${value}`;
+
+export function digestInText(text: string): ComparedDigest {
+  const first = text.indexOf(" ");
+  const second = text.indexOf(" ", first + 1);
+  return {
+    type: text.slice(0, first),
+    expiresAt: Number(text.slice(first + 1, second)),
+    value: text.slice(second + 1),
+  };
 }
 
 function* call(...words: Words): Reading<Reply> {
@@ -107,19 +123,19 @@ function* addInOrder(
 const indexesOf = ({ start, count }: Page): Words => [`${start}`, `${start + count - 1}`];
 const idsOf = ({ last }: Page): Words => [last ? `(${itemsOf(last)[0] as Buffer}` : "-", "+"];
 
-/** The sum of the items' hashes does not depend on their order. */
 const unordered = (command: "SSCAN" | "HSCAN"): ValueReader =>
   function* (key, sum, options) {
-    let [cursor, count, total, firstExpiry] = ["0", firstCount(options), 0n, NEVER];
+    const total = new UnorderedChecksum();
+    let [cursor, count, firstExpiry] = ["0", firstCount(options), NEVER];
     do {
       const [next = null, page = null] = itemsOf(yield* call(command, key, cursor, "COUNT", `${count}`));
       for (const item of command === "SSCAN" ? itemsOf(page) : yield* withExpiries(key, page, options)) {
-        total += BigInt(`0x${hash("sha256", framed(item))}`);
+        total.update(framed(item));
         firstExpiry = Math.min(firstExpiry, dueAt(itemsOf(item)[2]));
       }
       [cursor, count] = [formatReply(next), nextCount(count, page)];
     } while (cursor !== "0");
-    sum.update(total.toString(16));
+    sum.update(total.text);
     return firstExpiry;
   };
 
@@ -132,23 +148,28 @@ function* withExpiries(
   if (!hasFieldExpiry || pairs.length === 0) return pairs;
   const fields = pairs.map(([field]) => field as Buffer);
   const times = itemsOf(yield* call("HPEXPIRETIME", key, "FIELDS", `${fields.length}`, ...fields));
-  return pairs.flatMap((pair, i) =>
-    dueAt(times[i]) > expiredBy ? [[...pair, Math.min(timeIn(times[i]), MAX_FIELD_TIME_MS)]] : [],
-  );
+  return pairs
+    .map(([field, value], i) => [field, value, Math.min(timeIn(times[i]), MAX_FIELD_TIME_MS)])
+    .filter((_, i) => dueAt(times[i]) > expiredBy);
 }
 
 const string: ValueReader = function* (key, sum) {
   for (let start = 0; ; start += PAGE_BYTES) {
     const bytes = (yield* call("GETRANGE", key, `${start}`, `${start + PAGE_BYTES - 1}`)) as Buffer;
-    const page = (start === 0 && registersOf(bytes)) || bytes;
-    sum.update(page.length > MAX_UNHASHED_LENGTH ? hash("sha256", page) : framed(page));
+    addPage(sum, bytes, start);
     if (bytes.length < PAGE_BYTES) return;
   }
 };
 
+/** Adds the `PAGE_BYTES` of a string that begin at `start`. */
+export function addPage(sum: Checksum, bytes: Buffer, start: number): void {
+  const page = (start === 0 && registersOf(bytes)) || bytes;
+  sum.update(page.length > MAX_UNHASHED_LENGTH ? hash("sha256", page) : framed(page));
+}
+
 /** Equal HyperLogLogs may differ in their encoding and their cached count. Undefined for other strings. */
 function registersOf(bytes: Buffer): Buffer | undefined {
-  const start = bytes.toString("latin1", 0, 5);
+  const start = bytes[0] === "H".charCodeAt(0) && bytes.toString("latin1", 0, 5);
   if (start !== "HYLL\x01" && (start !== "HYLL\0" || bytes.length !== DENSE_BYTES)) return undefined;
   try {
     return denseCopyOf(bytes).subarray(HEADER_BYTES);
@@ -163,10 +184,13 @@ const list: ValueReader = (key, sum, options) =>
   });
 
 /** Redis 7.0 prints scores with more digits than later versions. */
+export const scoreIn = (reply: Reply): number =>
+  Number((reply instanceof ReplyDouble ? reply.text : formatReply(reply)).replace("inf", "Infinity"));
+
 const zset: ValueReader = (key, sum, options) =>
   addInOrder(sum, options, function* (page) {
     const pairs = pairsIn(yield* call("ZRANGE", key, ...indexesOf(page), "WITHSCORES"));
-    return pairs.map(([member, score]) => [member, Number(formatReply(score).replace("inf", "Infinity"))]);
+    return pairs.map(([member, score]) => [member, scoreIn(score)]);
   });
 
 /** Leaves out what Redis' own replicas don't keep exactly. */
@@ -176,10 +200,10 @@ const stream: ValueReader = function* (key, sum, options) {
     ["XINFO", "GROUPS", key],
   ];
   const fields = fieldsIn(info);
-  for (const name of ["length", "last-generated-id", "entries-added"]) sum.update(framed(fields[name]));
   yield* addInOrder(sum, options, function* (page) {
     return itemsOf(yield* call("XRANGE", key, ...idsOf(page), "COUNT", `${page.count}`));
   });
+  sum.update(framed(["length", "last-generated-id", "entries-added"].map((name) => fields[name] ?? null)));
   const named = itemsOf(groups).map(fieldsIn);
   for (const group of named.sort((a, b) => Buffer.compare(a.name as Buffer, b.name as Buffer))) {
     sum.update(framed(group.name) + framed(group["last-delivered-id"]));
@@ -194,10 +218,10 @@ const READERS = new Map(
   Object.entries({ string, list, zset, stream, set: unordered("SSCAN"), hash: unordered("HSCAN") }),
 );
 
-export function differenceOf(source: KeyDigest, store: KeyDigest): string | undefined {
+export function differenceOf(source: KeyDigest, store: ComparedDigest): string | undefined {
   if (source.type === store.type) {
     if (source.value !== store.value) return `is a ${source.type} with other content`;
-    if (source.expiresAt === store.expiresAt) return undefined;
+    if (Math.abs(source.expiresAt - store.expiresAt) <= (source.isApproximate ? TTL_TOLERANCE_MS : 0)) return undefined;
     return `has PEXPIRETIME ${source.expiresAt} on the source, and ${store.expiresAt} in the store`;
   }
   if (store.type === "none") return "is missing in the store";

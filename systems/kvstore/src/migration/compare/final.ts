@@ -6,12 +6,22 @@
  */
 import { pause } from "@coracle/base/async";
 import { KvStoreError } from "../../errors.ts";
-import { ReplyError } from "../../reply.ts";
+import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
+import { readExclusions } from "../exclusions.ts";
 import { describeKey, type KeyId, keyIdOf } from "../key-id.ts";
 import type { SourceSide, StoreSide } from "../sides.ts";
-import { differenceOf, type KeyDigest, readDigest } from "./digests.ts";
-import { batchesOf, missingOn, readEach, scanKeys } from "./keyspace.ts";
-import { compareLibraries, type Nodes, nodesOf, readTraits, type Traits, usedDatabases } from "./sides.ts";
+import { differenceOf, digestInText, type KeyDigest, TTL_TOLERANCE_MS } from "./digests.ts";
+import { BATCH_KEYS, batchesOf, byNode, missingOn, scanKeys } from "./keyspace.ts";
+import {
+  compareLibraries,
+  libraryProblems,
+  type Nodes,
+  nodesOf,
+  readDigests,
+  readTraits,
+  type Traits,
+  usedDatabases,
+} from "./sides.ts";
 
 export interface FinalComparison {
   /** Of the source. */
@@ -21,7 +31,8 @@ export interface FinalComparison {
 }
 
 export interface FinalOptions {
-  copyAgain(ids: readonly KeyId[]): Promise<void>;
+  /** Absent if all keys were equal before, so that a difference shows a writer. */
+  copyAgain?(ids: readonly KeyId[]): Promise<void>;
   /** Ends the comparison by rejecting. */
   afterBatch(sofar: FinalComparison): Promise<void>;
 }
@@ -29,6 +40,7 @@ export interface FinalOptions {
 export interface Difference {
   readonly key: Buffer;
   readonly reason: string;
+  readonly isUnreadable: boolean;
 }
 
 const MAX_COPIES = 3;
@@ -39,63 +51,103 @@ export async function compareFinally(
   store: StoreSide,
   options: FinalOptions,
 ): Promise<FinalComparison> {
-  const [traits, result] = [await readTraits(source), { keys: 0, mendedKeys: 0 }];
+  const [traits, result] = [await readTraits(source, await readExclusions(store.first)), { keys: 0, mendedKeys: 0 }];
+  const [hidden] = (await libraryProblems(source)).errors;
+  if (hidden) throw new KvStoreError("refused", hidden);
   const [library] = await compareLibraries(nodesOf(source, store, 0));
-  if (library) throw unequal(library);
+  if (library) throw unequal(library, options);
   for (const database of await usedDatabases(source, store)) {
-    const nodes = nodesOf(source, store, database);
-    const settle = async (keys: readonly Buffer[]): Promise<void> => {
-      result.mendedKeys += await makeEqual({ ...nodes, ...traits, ...options }, database, keys);
+    const sides = { ...nodesOf(source, store, database), ...traits, ...options };
+    // Each request to the follower takes a few commits, so it gets many keys at once.
+    const differing: Difference[] = [];
+    const compare = async (keys: readonly Buffer[]): Promise<void> => {
+      const found = await differencesIn(sides, keys, sides.now());
+      result.mendedKeys += found.length;
+      if (differing.push(...found) >= BATCH_KEYS) await makeEqual(sides, differing.splice(0));
       await options.afterBatch(result);
     };
-    for await (const keys of scanKeys(nodes.source)) {
+    for await (const keys of scanKeys(sides.source, sides.exclusions)) {
       result.keys += keys.length;
-      await settle(keys);
+      await compare(keys);
     }
-    for await (const keys of scanKeys(nodes.store)) await settle(await missingOn(nodes.source, keys));
+    for await (const keys of scanKeys(sides.store, sides.exclusions))
+      await compare(await missingOn(sides.source, keys));
+    await makeEqual(sides, differing);
   }
   return result;
 }
 
-/** Resolves with how many of the keys differed at first. */
-async function makeEqual(
-  sides: Nodes & Traits & FinalOptions,
-  database: number,
-  keys: readonly Buffer[],
-): Promise<number> {
-  let left = await differencesIn(sides, keys, sides.now());
-  const count = left.length;
-  for (let copies = 0; left[0]; copies++) {
-    if (copies === MAX_COPIES) throw unequal(`${describeKey(keyIdOf(database, left[0].key))} ${left[0].reason}`);
+async function makeEqual(sides: Nodes & Traits & FinalOptions, differing: readonly Difference[]): Promise<void> {
+  const { database } = sides;
+  for (let [left, copies] = [differing, 0]; left[0]; copies++) {
+    if (copies === MAX_COPIES) throw unequal(`${describeKey(keyIdOf(database, left[0].key))} ${left[0].reason}`, sides);
     const [start, again] = [sides.now(), left.map(({ key }) => key)];
-    await sides.copyAgain(again.map((key) => keyIdOf(database, key)));
-    // A hash may lose fields during every reading. So later attempts ignore what expires soon, and wait until it has.
-    const expiredBy = sides.now() + 2 * copies * (sides.now() - start);
+    await sides.copyAgain?.(again.map((key) => keyIdOf(database, key)));
+    // A hash may lose fields during every reading, and an expiry from PTTL is late. So later attempts ignore what expires
+    // soon, and wait until it has.
+    const expiredBy = sides.now() + copies * (2 * (sides.now() - start) + (sides.dumped ? TTL_TOLERANCE_MS : 0));
     left = await differencesIn(sides, again, expiredBy);
     await pause(Math.max(0, expiredBy - sides.now()));
   }
-  return count;
 }
 
+/** The store makes its digests while the source is read. Only keys that these don't show equal are read from it. */
 export async function differencesIn(
-  { source, store, hasFieldExpiry }: Nodes & Traits,
+  sides: Nodes & Traits,
   all: readonly Buffer[],
   expiredBy: number,
 ): Promise<Difference[]> {
+  const [batches, texts] = await Promise.all([
+    readSource(sides, all, expiredBy),
+    digestsByStore(sides, all, expiredBy),
+  ]);
   const found: Difference[] = [];
-  for (const { keys, isLarge } of await batchesOf(source, all)) {
-    const read = (key: Buffer) => readDigest(key, { isLarge, hasFieldExpiry, expiredBy });
-    const [theirs, ours] = await Promise.all([readEach(source, keys, read), readEach(store, keys, read)]);
-    for (const [i, key] of keys.entries()) {
-      const error = [theirs[i], ours[i]].find((digest) => digest instanceof ReplyError);
+  for (const { digests, isLarge } of batches) {
+    const open = digests.filter(({ key, digest }) => !isShownEqual(digest, texts.get(key)));
+    const ours = await readDigests(
+      sides,
+      "store",
+      open.map(({ key }) => key),
+      { isLarge, expiredBy },
+    );
+    for (const [i, { key, digest }] of open.entries()) {
+      const error = [digest, ours[i]].find((each) => each instanceof ReplyError);
       const reason = error
         ? `can't be read: ${error.message}`
-        : differenceOf(theirs[i] as KeyDigest, ours[i] as KeyDigest);
-      if (reason) found.push({ key, reason });
+        : differenceOf(digest as KeyDigest, ours[i] as KeyDigest);
+      if (reason) found.push({ key, reason, isUnreadable: !!error });
     }
   }
   return found;
 }
 
-const unequal = (what: string): KvStoreError =>
-  new KvStoreError("refused", `Although it was copied again, ${what}. See: kvstore migrate status`);
+async function readSource(sides: Nodes & Traits, all: readonly Buffer[], expiredBy: number) {
+  const batches = [];
+  for (const { keys, isLarge } of await batchesOf(sides.source, all)) {
+    const read = await readDigests(sides, "source", keys, { isLarge, expiredBy });
+    batches.push({ isLarge, digests: read.map((digest, i) => ({ key: keys[i] as Buffer, digest })) });
+  }
+  return batches;
+}
+
+/** A store before release 0.4.0 gives none. */
+async function digestsByStore({ store, hasFieldExpiry }: Nodes & Traits, all: readonly Buffer[], expiredBy: number) {
+  const texts = await byNode(store, all, async (node, keys) => {
+    const [reply = null] = await node.read([["IMPORT", "DIGEST", hasFieldExpiry ? "1" : "0", `${expiredBy}`, ...keys]]);
+    return itemsOf(reply);
+  });
+  return new Map(all.map((key, i) => [key, texts[i]]));
+}
+
+const isShownEqual = (digest: KeyDigest | ReplyError, text: Reply | undefined): boolean =>
+  Buffer.isBuffer(text) &&
+  !(digest instanceof ReplyError) &&
+  !differenceOf(digest, digestInText(text.toString("latin1")));
+
+const unequal = (what: string, { copyAgain }: FinalOptions): KvStoreError =>
+  new KvStoreError(
+    "refused",
+    copyAgain
+      ? `Although it was copied again, ${what}. Does the source still take writes? See: kvstore migrate status`
+      : `The source still takes writes: since it was compared, ${what}.`,
+  );

@@ -3,12 +3,14 @@ import { pause } from "@coracle/base/async";
 import type { Client } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { RedisAddress } from "../../redis/connection.ts";
-import { readUsedCommands } from "../../redis/queries.ts";
-import { fence, findFenced, noteFence, onReplicas, ownsFence, unfence, unfenceCommand } from "../fence.ts";
+import type { Exclusions } from "../exclusions.ts";
+import { fence, findFenced, noteFence, onReplicas, ownsFence, unfence, unfenceCommand, whyNoFence } from "../fence.ts";
+import { describeKey } from "../key-id.ts";
 import { openSourceSide, type SourceSide, type StoreSide, tryOnAll } from "../sides.ts";
+import { type SeenWrites, WriteWatch } from "./write-watch.ts";
 
 /** A cutover calls these in order, but ends with either `reopen` or `complete`. */
-export interface WriteBarrier {
+export interface WriteBarrier extends Disposable {
   /** Whether an earlier run has left it closed. */
   readonly wasClosed: boolean;
   /** Does what clients don't notice. */
@@ -18,29 +20,43 @@ export interface WriteBarrier {
   close(): Promise<void>;
   /** Rejects if a write may have passed. */
   confirm(): Promise<void>;
+  /** Whether `confirm` would have seen any write so far. */
+  isConclusive(): boolean;
   /** Resolves with warnings. */
   reopen(): Promise<readonly string[]>;
   complete(): Promise<{ readonly warnings: readonly string[]; readonly unfenceCommand?: string | undefined }>;
 }
 
-const QUIET_MS = 1000;
+export const QUIET_MS = 1000;
 const LATE_WRITES = "The store serves clients, but may lack the source's latest writes";
+
+/** Continues "The source". */
+export async function whyUnfenceable({ primaries }: SourceSide): Promise<string | undefined> {
+  return (await Promise.all(primaries.map(({ client }) => whyNoFence(client)))).find(Boolean);
+}
+
+export async function refuseForeignFence(source: SourceSide, store: StoreSide): Promise<void> {
+  if ((await findFenced(source))?.includes(true) && !(await ownsFence(store)))
+    throw refusal("The cutover of another migration has fenced the source. Nothing was changed.");
+}
 
 export async function fenceBarrier(source: SourceSide, store: StoreSide, seed: RedisAddress): Promise<WriteBarrier> {
   const clients = source.primaries.map(({ client }) => client);
   const fenced = await findFenced(source);
-  if (!fenced)
+  const why = await whyUnfenceable(source);
+  if (!fenced || why)
     throw refusal(
-      "The source forbids CONFIG, so it can't be fenced. Stop its writers, and add --writers-stopped. --dry-run says for how long.",
+      `The source ${why}, so it can't be fenced. Stop its writers, and add --writers-stopped. --dry-run says for how long.`,
     );
+  await refuseForeignFence(source, store);
   let isOwned = await ownsFence(store);
-  if (fenced.includes(true) && !isOwned)
-    throw refusal("The cutover of another migration has fenced the source. Nothing was changed.");
   const warnings: string[] = [];
   const isClosed = async () => (await findFenced(source))?.every(Boolean);
   let isPaused = false;
   return {
     wasClosed: fenced.includes(true),
+    isConclusive: () => true,
+    [Symbol.dispose]() {},
     async prepare() {
       await noteFence(store, true);
       isOwned = true;
@@ -91,43 +107,53 @@ export async function liftFences(seed: RedisAddress, store: StoreSide): Promise<
 const disconnectClients = (client: Client): Promise<unknown> =>
   client.callAll(["normal", "pubsub"].map((type) => ["CLIENT", "KILL", "TYPE", type]));
 
-/** Checks the operator's word against the source's counts of commands. */
-export function stoppedWriters(source: SourceSide): WriteBarrier {
-  let before: ReadonlyMap<string, number> | undefined;
-  const newWrites = async (): Promise<string[]> => {
-    const after = await countWriteCalls(source);
-    const names = new Set([...(before?.keys() ?? []), ...after.keys()]);
-    return [...names].filter((name) => after.get(name) !== before?.get(name)).sort();
+/** Changes nothing on the source, and watches it for writes. */
+export function stoppedWriters({ primaries }: SourceSide, exclusions: Exclusions): WriteBarrier {
+  let watches: readonly WriteWatch[] = [];
+  let isConclusive = true;
+  const confirm = async (): Promise<void> => {
+    const seen = await Promise.all(watches.map((watch) => watch.read()));
+    isConclusive = seen.every(({ isComplete }) => isComplete);
+    refuseWrites(seen);
   };
   return {
     wasClosed: false,
     async prepare() {
-      before = await countWriteCalls(source);
+      watches = primaries.map((primary) => new WriteWatch(primary, exclusions));
+      for (const watch of watches) await watch.start();
       await pause(QUIET_MS);
     },
     pause: async () => false,
     close: async () => {},
-    async confirm() {
-      const names = (await newWrites()).join(", ").toUpperCase();
-      if (names) throw refusal(`The source still runs write commands: ${names}. Find their clients with CLIENT LIST.`);
-    },
+    confirm,
+    isConclusive: () => isConclusive,
     reopen: async () => [],
     async complete() {
-      if (before && (await newWrites().catch(() => undefined))?.length !== 0)
+      await confirm().catch(() => {
         throw refusal(`${LATE_WRITES}: it ran write commands during the cutover, or stopped answering.`);
-      return { warnings: ["The source is not fenced. Writes to it no longer reach the store."] };
+      });
+      const unseen = "The source does not show all writes. One to a key after its last comparison would be missing.";
+      return {
+        warnings: [
+          "The source is not fenced. Writes to it no longer reach the store.",
+          ...(isConclusive ? [] : [unseen]),
+        ],
+      };
+    },
+    [Symbol.dispose]() {
+      for (const watch of watches) watch[Symbol.dispose]();
     },
   };
 }
 
-/** By the name of the command, for all primaries together. */
-async function countWriteCalls({ primaries }: SourceSide): Promise<ReadonlyMap<string, number>> {
-  const used = await Promise.all(primaries.map(({ client }) => readUsedCommands(client)));
-  if (used.some((commands) => commands.length === 0))
-    throw refusal("The source's INFO commandstats is empty, so nothing shows that its writers have stopped.");
-  const counts = new Map<string, number>();
-  for (const { name, calls, isWrite } of used.flat()) if (isWrite) counts.set(name, (counts.get(name) ?? 0) + calls);
-  return counts;
+function refuseWrites(seen: readonly SeenWrites[]): void {
+  const names = [...new Set(seen.flatMap(({ commands }) => commands))].sort().join(", ").toUpperCase();
+  const keys = seen.flatMap((each) => each.keys.map(describeKey)).join(", ");
+  if (!names && !keys) return;
+  const advice = keys
+    ? `They changed ${keys}. Stop their clients, or migrate anew with --exclude.`
+    : "Stop their clients.";
+  throw refusal(`The source still runs write commands${names && `: ${names}`}. ${advice}`);
 }
 
 const refusal = (why: string): KvStoreError => new KvStoreError("refused", why);

@@ -1,14 +1,17 @@
 /** A source that is followed by scan has no offset to wait for. Its cutover compares all keys instead. */
 
-import { withTimeout } from "@coracle/base/async";
+import { pause, withTimeout } from "@coracle/base/async";
 import { KvStoreError } from "../../errors.ts";
 import { type Estimate, estimateComparison } from "../compare/estimate.ts";
 import { compareFinally, type FinalComparison } from "../compare/final.ts";
+import { compareLibraries, libraryProblems, nodesOf } from "../compare/sides.ts";
+import { Exclusions } from "../exclusions.ts";
 import { CopyRequests, releaseFollower } from "../keys/requests.ts";
-import { positionOf } from "../progress.ts";
-import { readStreamEnds, type SourceSide, type StoreSide } from "../sides.ts";
+import { hearsAll } from "../progress.ts";
+import { isCopyOf, type SourceSide, type StoreSide } from "../sides.ts";
 import { refuseMarked, statusOf, wrongPhase } from "../status.ts";
-import type { WriteBarrier } from "./barriers.ts";
+import { QUIET_MS, type WriteBarrier } from "./barriers.ts";
+import { needsSecondLook } from "./write-watch.ts";
 
 export interface ComparisonOptions {
   readonly maxPauseMs: number;
@@ -27,6 +30,7 @@ export async function estimatePause(
   source: SourceSide,
   store: StoreSide,
   options: ComparisonOptions,
+  { isFresh = false } = {},
 ): Promise<Estimate> {
   const statuses = await store.statuses();
   const status = statusOf(statuses);
@@ -34,16 +38,27 @@ export async function estimatePause(
   await refuseUnfollowed(source, store);
   const { record, nowMs = 0 } = statuses[0] ?? {};
   const [id, note] = [record?.id ?? "", record?.notes[ESTIMATE_NOTE]];
-  if (options.areWritersStopped && note && nowMs - note.atMs < MAX_ESTIMATE_AGE_MS)
+  if (!isFresh && options.areWritersStopped && note && nowMs - note.atMs < MAX_ESTIMATE_AGE_MS)
     return JSON.parse(note.text) as Estimate;
   try {
     const start = performance.now();
     // As in the cutover, the follower then waits, so its writes don't slow the sample.
-    await new CopyRequests(store, id, "cutover", options.signal).catchUp();
+    const requests = new CopyRequests(store, id, "cutover", options.signal);
+    await requests.catchUp();
     const catchUpMs = Math.ceil(performance.now() - start);
     refuseMarked(statusOf(await store.statuses()));
-    const sample = await estimateComparison(source, store);
-    const estimate = { ...sample, durationMs: sample.durationMs + catchUpMs };
+    const [library] = [
+      ...(await libraryProblems(source)).errors,
+      ...(await compareLibraries(nodesOf(source, store, 0))),
+    ];
+    if (library) throw new KvStoreError("refused", `No cutover is possible: ${library}`);
+    const looks = source.primaries.map((each) =>
+      needsSecondLook(each, Exclusions.of(record), hearsAll(status.scan ?? {})),
+    );
+    const passes = (await Promise.all(looks)).includes(true) && options.areWritersStopped ? 2 : 1;
+    const sample = await estimateComparison(source, store, { passes, copyAgain: (ids) => requests.copy(ids) });
+    refuseMarked(statusOf(await store.statuses()));
+    const estimate = { ...sample, durationMs: sample.durationMs + catchUpMs + (passes - 1) * QUIET_MS };
     await store.first.note(id, ESTIMATE_NOTE, JSON.stringify(estimate));
     return estimate;
   } finally {
@@ -90,9 +105,26 @@ export async function drainByComparison(
   }
 }
 
+/** Where the barrier can't see every write, the source counts as quiet if a later comparison finds nothing to copy. */
+export async function confirmQuiet(
+  source: SourceSide,
+  store: StoreSide,
+  barrier: WriteBarrier,
+  { signal, onCompared }: ComparisonOptions,
+): Promise<void> {
+  await barrier.confirm();
+  if (barrier.isConclusive()) return;
+  await pause(QUIET_MS, signal);
+  await compareFinally(source, store, {
+    async afterBatch({ keys }) {
+      signal?.throwIfAborted();
+      onCompared?.(keys);
+    },
+  });
+}
+
 /** Against another server, all keys would differ. */
 async function refuseUnfollowed(source: SourceSide, { first }: StoreSide): Promise<void> {
-  const [ends, { record }] = await Promise.all([readStreamEnds(source), first.status()]);
-  if (ends.some(({ stream, replid }) => positionOf(record, stream)?.replid !== replid))
+  if (!(await isCopyOf(source, (await first.status()).record)))
     throw new KvStoreError("refused", "The store follows another server, or the source has just failed over.");
 }

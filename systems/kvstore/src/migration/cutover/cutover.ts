@@ -11,25 +11,32 @@
 import { KvStoreError, messageOf } from "../../errors.ts";
 import { addressOf } from "../../redis/connection.ts";
 import type { FinalComparison } from "../compare/final.ts";
+import { libraryProblems } from "../compare/sides.ts";
+import { Exclusions } from "../exclusions.ts";
 import { ownsFence } from "../fence.ts";
 import { type ImportClient, ImportError } from "../import-client.ts";
 import { releaseFollower } from "../keys/requests.ts";
-import { positionOf } from "../progress.ts";
 import { sentinelWarnings } from "../sentinel.ts";
 import {
   type Addresses,
   catchUp,
+  isCopyOf,
   openSourceSide,
   openStoreSide,
-  readStreamEnds,
   type SourceSide,
   type StoreSide,
 } from "../sides.ts";
 import { readSource, type SourceTopology } from "../source.ts";
 import { CLIENT_NAME, lockSource } from "../source-lock.ts";
 import { statusOf, wrongPhase } from "../status.ts";
-import { fenceBarrier, stoppedWriters, type WriteBarrier } from "./barriers.ts";
-import { type ComparisonOptions, drainByComparison, estimatePause, refuseLongPause } from "./by-comparison.ts";
+import { fenceBarrier, refuseForeignFence, stoppedWriters, type WriteBarrier, whyUnfenceable } from "./barriers.ts";
+import {
+  type ComparisonOptions,
+  confirmQuiet,
+  drainByComparison,
+  estimatePause,
+  refuseLongPause,
+} from "./by-comparison.ts";
 import { awaitFirstCopy, awaitSmallLag, type WaitOptions } from "./readiness.ts";
 
 export interface CutoverOptions extends Addresses, ComparisonOptions, WaitOptions {
@@ -37,6 +44,8 @@ export interface CutoverOptions extends Addresses, ComparisonOptions, WaitOption
   readonly waitMs: number;
   /** Changes nothing on the source, and checks that it runs no write. */
   readonly areWritersStopped?: boolean | undefined;
+  /** Called by a dry run with each flag that the cutover will need. */
+  readonly onAdvice?: (text: string) => void;
   /** Gives up, unless the first shard is finishing already. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -63,11 +72,14 @@ export async function cutover(options: CutoverOptions): Promise<CutoverResult> {
     throw isDecided ? new KvStoreError("connection", `The store serves clients. ${messageOf(cause)}`) : cause;
   });
   await lockSource(source);
-  const notes = status.scan ? [] : await sentinelWarnings(source);
+  const notes = status.scan ? (await libraryProblems(source)).warnings : await sentinelWarnings(source);
   if (status.refusal) notes.push(`Applications may meet what the migration did: ${status.refusal}.`);
+  if (status.excluded) notes.push(`Keys that match these patterns were left out: ${status.excluded.join(" ")}`);
   const needsNoFence = options.areWritersStopped && !(await ownsFence(store));
   if (isDecided && needsNoFence) await refuseOtherSource(source, store);
-  const barrier = needsNoFence ? stoppedWriters(source) : await fenceBarrier(source, store, options.source);
+  using barrier = needsNoFence
+    ? stoppedWriters(source, new Exclusions(status.excluded))
+    : await fenceBarrier(source, store, options.source);
   const decided = isDecided ? {} : await decide(source, store, barrier, options);
   const completed = await barrier.complete();
   return { ...decided, ...completed, warnings: [...completed.warnings, ...notes], keys: await store.countKeys() };
@@ -80,9 +92,16 @@ export async function estimateCutover(options: CutoverOptions): Promise<number> 
   if (status.phase !== "following") throw wrongPhase(status);
   await using source = await openSourceSide(options.source);
   await lockSource(source);
+  const why = !options.areWritersStopped && (await whyUnfenceable(source));
+  if (why) options.onAdvice?.(`The source ${why}, so the cutover needs --writers-stopped.`);
+  const areWritersStopped = options.areWritersStopped || !!why;
+  if (!areWritersStopped) await refuseForeignFence(source, store);
   if (!status.scan) return await rehearseDrain(source, store, options);
-  const estimate = await estimatePause(source, store, { ...options, areWritersStopped: false });
+  await confirmTopology(source, options);
+  const estimate = await estimatePause(source, store, { ...options, areWritersStopped }, { isFresh: true });
   options.onEstimate?.(estimate);
+  if (!areWritersStopped && estimate.durationMs > options.maxPauseMs)
+    options.onAdvice?.("The cutover needs a --max-pause well above that, or --writers-stopped.");
   return estimate.durationMs;
 }
 
@@ -102,6 +121,7 @@ async function decide(source: SourceSide, store: StoreSide, barrier: WriteBarrie
   await readying.then(barrier.prepare).catch(giveUp);
   const start = performance.now();
   const { id, ...found } = await (scan ? drainByComparison : drain)(source, store, barrier, options).catch(giveUp);
+  if (options.areWritersStopped) await confirmQuiet(source, store, barrier, options).catch(giveUp);
   await confirmTopology(source, options).then(barrier.confirm).catch(giveUp);
   await store.first.finish(id).catch((error: unknown) => (error instanceof ImportError ? giveUp : mustRepeat)(error));
   await finishOthers(store, id);
@@ -167,8 +187,8 @@ async function confirmUndecided({ first }: StoreSide): Promise<void> {
 
 /** Without a fence, only the replication IDs show that an earlier cutover was from this source. */
 async function refuseOtherSource(source: SourceSide, { first }: StoreSide): Promise<void> {
-  const [ends, { record }] = await Promise.all([readStreamEnds(source), first.status()]);
-  if (ends.every(({ stream, replid }) => positionOf(record, stream)?.replid === replid)) return;
+  const { record } = await first.status();
+  if (await isCopyOf(source, record)) return;
   const why = "This source is another server, or has a new replication ID, so the store may lack its data.";
   throw new KvStoreError("refused", `The store has already taken over from ${record?.source}. ${why}`);
 }

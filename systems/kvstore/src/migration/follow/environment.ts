@@ -2,6 +2,7 @@
 import type { Words } from "../../rdb/commands.ts";
 import type { RedisAddress } from "../../redis/connection.ts";
 import type { ReplicaLink } from "../../redis/replica-link.ts";
+import type { Exclusions } from "../exclusions.ts";
 import type { ImportClient } from "../import-client.ts";
 import type { KeyId } from "../key-id.ts";
 import type { KeyDumps } from "../keys/key-reader.ts";
@@ -35,6 +36,7 @@ export interface Environment {
   /** The first shard again, on a connection where no batch is in the way. */
   readonly heartbeats: Pick<Shard, "status" | "note">;
   readonly keysOf: KeysOf;
+  readonly exclusions: Exclusions;
   readonly skipsUnsupported: boolean;
   /** The files of these streams, in their order. Closes those of the last call, and removes those of other streams. */
   openSpools(streams: readonly string[]): Promise<readonly SpoolFiles[]>;

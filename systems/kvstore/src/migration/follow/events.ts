@@ -1,5 +1,5 @@
 /** What the follower reports while it runs. */
-import type { Progress } from "../progress.ts";
+import { hearsAll, type Progress } from "../progress.ts";
 
 export type FollowEvent =
   /** The store is empty, and the dumps are asked for. Only the first copy has no reason. */
@@ -25,7 +25,7 @@ export function describeEvent(event: FollowEvent): string {
     case "scanning":
       return event.reason
         ? `Scanning ${event.source} again, because ${event.reason}.`
-        : `${event.source} forbids replication, so it is followed by SCAN, DUMP and keyspace notifications.`;
+        : `${event.source} can't be replicated, so it is followed by SCAN and DUMP, and by keyspace notifications if it sends them.`;
     case "marked":
       return `Marked a key, to copy it again: ${event.message}.`;
     case "resumed":
@@ -49,7 +49,7 @@ const mebibytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} Mi
 
 function describeProgress({ phase, keys, loadedBytes, dumpBytes, lagBytes, scan }: Progress): string {
   if (scan)
-    return `${scan.isScanning ? `Scanning: ${keys} keys.` : "Following."} Changed keys to copy: ${scan.lagKeys}.`;
+    return `${scan.isScanning ? `Scanning: ${keys} keys.` : "Following."} Changed keys to copy: ${hearsAll(scan) ? scan.lagKeys : "unknown"}.`;
   if (phase === "receiving") return `Receiving the dump: ${mebibytes(dumpBytes)}.`;
   if (phase === "following") return `Following: ${lagBytes} bytes to apply.`;
   const percent = Math.floor((100 * loadedBytes) / dumpBytes);

@@ -23,6 +23,9 @@ export function sumOf(streams: readonly Feed[]): Progress {
       lagKeys: all.reduce((total, { scan }) => total + (scan?.lagKeys ?? 0), 0),
       isScanning: all.some(({ scan }) => scan?.isScanning),
       isSilent: all.some(({ scan }) => scan?.isSilent),
+      hasHeard: all.some(({ scan }) => scan?.hasHeard),
+      hasCounts: all.every(({ scan }) => scan?.hasCounts),
+      unheard: [...new Set(all.flatMap(({ scan }) => scan?.unheard ?? []))].sort(),
     },
   };
 }

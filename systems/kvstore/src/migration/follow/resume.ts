@@ -47,7 +47,7 @@ export const historyIn = (info: Readonly<Record<string, string>>): History => ({
   runId: info.run_id ?? "",
   keys: Object.values(info).reduce((sum, value) => sum + Number(/^keys=(\d+),/.exec(value)?.[1] ?? 0), 0),
   replid: info.master_replid ?? "",
-  offset: Number(info.master_repl_offset),
+  offset: Number(info.master_repl_offset ?? 0),
   fork: { replid: info.master_replid2 ?? "", offset: Number(info.second_repl_offset) - 1 },
   backlogStart: info.repl_backlog_active === "1" ? Number(info.repl_backlog_first_byte_offset) - 1 : undefined,
 });

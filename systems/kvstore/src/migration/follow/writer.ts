@@ -56,12 +56,13 @@ export class Writer {
   readonly #options: WriterOptions;
   readonly #id: string;
   readonly #onEvent: Environment["onEvent"];
+  readonly #exclusions: Environment["exclusions"];
   #batches: readonly Batch[];
   #sent = 0;
   #isFull = false;
   #inFlight: Promise<readonly PromiseSettledResult<void>[]> = Promise.resolve([]);
 
-  constructor({ shards, randomId, onEvent }: Environment, options: WriterOptions) {
+  constructor({ shards, randomId, onEvent, exclusions }: Environment, options: WriterOptions) {
     const { records, stream, initial } = options;
     this.#cursors = shards.map((shard, i) => {
       const position = positionOf(records[i], stream) ?? initial;
@@ -71,6 +72,7 @@ export class Writer {
     this.#options = options;
     this.#id = randomId();
     this.#onEvent = onEvent;
+    this.#exclusions = exclusions;
     this.#batches = shards.map(emptyBatch);
   }
 
@@ -110,7 +112,9 @@ export class Writer {
     }
   }
 
-  add(shard: number, step: Step, advance: Advance): void {
+  add(shard: number, whole: Step, advance: Advance): void {
+    const step = this.#exclusions.filter(whole);
+    if (!step) return;
     const batch = this.#batches[shard] as Batch;
     batch.steps.push(step);
     batch.advances.push(advance);

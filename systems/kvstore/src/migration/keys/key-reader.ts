@@ -1,5 +1,5 @@
 /** Reads whole keys from a primary of the source, by DUMP. */
-import type { Client } from "../../client/client.ts";
+import { type Client, formatReply } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { Words } from "../../rdb/commands.ts";
 import { addressOf, infoIn, openRedis, type RedisAddress, refusedBy } from "../../redis/connection.ts";
@@ -8,6 +8,7 @@ import { slotOf } from "../../shards/slot.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { databaseOf, type KeyId, keyOf, runsOf } from "../key-id.ts";
 import type { SourcePoint } from "../progress.ts";
+import { isForbidden, isPrimary, PROBE_KEY, timeMsIn } from "../source-info.ts";
 
 export interface KeyDump {
   readonly id: KeyId;
@@ -20,6 +21,8 @@ export interface KeyDumps {
   readonly point: SourcePoint;
   /** On the source's clock. */
   readonly timeMs: number;
+  /** False if the expiries come from PTTL. They are then late by the time that its replies took. */
+  readonly areExpiriesExact: boolean;
   readonly keys: readonly KeyDump[];
 }
 
@@ -29,12 +32,16 @@ const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
 /** Where MEMORY USAGE is forbidden. */
 const ASSUMED_BYTES = 64 * 1024;
 const TIMEOUT_MS = 60_000;
-const INFO = ["INFO", "server", "replication"];
+const STATE = [
+  ["INFO", "server"],
+  ["INFO", "replication"],
+];
 
 export class KeyReader implements AsyncDisposable {
   readonly #node: RedisAddress;
   readonly #signal: AbortSignal | undefined;
   #client: Client | undefined;
+  #hasExpireTime = false;
 
   constructor(node: RedisAddress, signal?: AbortSignal) {
     this.#node = node;
@@ -70,8 +77,8 @@ export class KeyReader implements AsyncDisposable {
   }
 
   async #plan(ids: readonly KeyId[]) {
-    const replies = await this.#call(ids.flatMap((id) => [select(id), ["MEMORY", "USAGE", keyOf(id)]]));
-    const sizes = new Map(ids.map((id, i) => [id, replies[2 * i + 1]]));
+    const replies = await this.#callForEach(ids, "MEMORY", "USAGE");
+    const sizes = new Map(ids.map((id, i) => [id, replies[i]]));
     const sizeOf = (id: KeyId): number => (sizes.get(id) instanceof ReplyError ? ASSUMED_BYTES : Number(sizes.get(id)));
     const readable = ids.filter((id) => sizeOf(id) <= MAX_MEMORY_BYTES);
     return {
@@ -98,31 +105,91 @@ export class KeyReader implements AsyncDisposable {
   }
 
   async #dump(ids: readonly KeyId[], isAtomic: boolean): Promise<KeyDumps> {
-    const commands = [INFO, ...ids.flatMap((id) => [select(id), ["PEXPIRETIME", keyOf(id)], ["DUMP", keyOf(id)]])];
-    const all = await this.#call(isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands);
-    const [first = null, ...replies] = isAtomic ? itemsOf(all.at(-1) ?? null) : all;
-    const refusal = [...all, ...replies].find((reply) => reply instanceof ReplyError);
-    if (refusal) throw refusedBy(this.#node, "to DUMP keys", refusal.message);
-    const info = infoIn(first);
-    if (info.role !== "master")
+    await this.#connect();
+    const areExpiriesExact = this.#hasExpireTime;
+    const { state, time, expiries, payloads } = await (isAtomic ? this.#askAtomically(ids) : this.#ask(ids));
+    this.#refuseErrors([...state.filter((reply) => !isForbidden(reply)), ...expiries, ...payloads]);
+    const info = infoIn(state.map(formatReply).join("\n"));
+    if (!isPrimary(info))
       throw new KvStoreError("connection", `The Redis at ${addressOf(this.#node)} is no longer a primary.`);
+    const timeMs = time ?? timeMsIn(null, info);
+    const since = areExpiriesExact ? 0 : Math.floor(timeMs);
     return {
-      point: { runId: info.run_id ?? "", replid: info.master_replid ?? "", offset: Number(info.master_repl_offset) },
-      timeMs: Number(info.server_time_usec ?? 0) / 1000,
+      point: {
+        runId: info.run_id ?? "",
+        replid: info.master_replid ?? "",
+        offset: Number(info.master_repl_offset ?? 0),
+      },
+      timeMs,
+      areExpiriesExact,
       keys: ids.map((id, i) => {
-        const [expiry, payload] = [Number(replies[3 * i + 1]), replies[3 * i + 2] as Buffer | null];
-        return { id, payload: payload ?? "missing", expiresAt: expiry < 0 ? undefined : Math.min(expiry, MAX_TIME_MS) };
+        const [expiry, payload] = [Number(expiries[i]), (payloads[i] as Buffer | null) ?? "missing"] as const;
+        return { id, payload, expiresAt: expiry < 0 ? undefined : Math.min(since + expiry, MAX_TIME_MS) };
       }),
     };
   }
 
-  async #call(commands: readonly Words[]): Promise<Reply[]> {
-    if (!this.#client) {
-      this.#client = await openRedis(this.#node, TIMEOUT_MS, this.#signal);
-      // Otherwise the source's eviction would take every key for recently used. Redis 7.0 lacks it.
-      await this.#client.callEach([["CLIENT", "NO-TOUCH", "ON"]]);
+  get #expiryCommand(): string {
+    return this.#hasExpireTime ? "PEXPIRETIME" : "PTTL";
+  }
+
+  /** The clock is read right after the expiries, and before the slow DUMPs. */
+  async #ask(ids: readonly KeyId[]) {
+    const [expiries, [time, ...state]] = await Promise.all([
+      this.#callForEach(ids, this.#expiryCommand),
+      this.#call([["TIME"], ...STATE]),
+    ]);
+    return {
+      state,
+      time: timeMsIn(time, infoIn(state[0] ?? null)),
+      expiries,
+      payloads: await this.#callForEach(ids, "DUMP"),
+    };
+  }
+
+  async #askAtomically(ids: readonly KeyId[]) {
+    const reads = ids.flatMap((id) => [select(id), [this.#expiryCommand, keyOf(id)], ["DUMP", keyOf(id)]]);
+    const all = await this.#call([["MULTI"], ...STATE, ...reads, ["SELECT", "0"], ["EXEC"]]);
+    const replies = itemsOf(all.at(-1) ?? null);
+    this.#refuseErrors([...all, ...replies]);
+    const column = (at: number) => ids.map((_, i) => replies[STATE.length + 3 * i + at] ?? null);
+    return { state: replies.slice(0, STATE.length), time: undefined, expiries: column(1), payloads: column(2) };
+  }
+
+  /** Selects only where the database changes, and ends in database 0. So a source with only that needs no SELECT. */
+  async #callForEach(ids: readonly KeyId[], ...words: Words): Promise<Reply[]> {
+    const commands: Words[] = [];
+    let database = 0;
+    for (const id of ids) {
+      if (databaseOf(id) !== database) commands.push(select(id));
+      database = databaseOf(id);
+      commands.push([...words, keyOf(id)]);
     }
-    return this.#client.callEach(commands);
+    if (database > 0) commands.push(["SELECT", "0"]);
+    const replies = await this.#call(commands);
+    this.#refuseErrors(replies.filter((_, i) => commands[i]?.[0] === "SELECT"));
+    return replies.filter((_, i) => commands[i]?.[0] !== "SELECT");
+  }
+
+  #refuseErrors(replies: readonly Reply[]): void {
+    const refusal = replies.find((reply) => reply instanceof ReplyError);
+    if (refusal) throw refusedBy(this.#node, "to DUMP keys", refusal.message);
+  }
+
+  async #call(commands: readonly Words[]): Promise<Reply[]> {
+    return (await this.#connect()).callEach(commands);
+  }
+
+  async #connect(): Promise<Client> {
+    if (this.#client) return this.#client;
+    this.#client = await openRedis(this.#node, TIMEOUT_MS, this.#signal);
+    // Without NO-TOUCH, the source's eviction would take every key for recently used. Redis 7.0 lacks it.
+    const [, expiry] = await this.#client.callEach([
+      ["CLIENT", "NO-TOUCH", "ON"],
+      ["PEXPIRETIME", PROBE_KEY],
+    ]);
+    this.#hasExpireTime = !isForbidden(expiry);
+    return this.#client;
   }
 }
 

@@ -4,16 +4,20 @@
  * Some writes send no notification: FLUSHDB, FLUSHALL and SWAPDB (db.c), those of FUNCTION, and a consumer's reads,
  * acknowledgements and claims (t_stream.c). They show in the counts of INFO commandstats, though without their keys.
  */
-import type { KeyId } from "../key-id.ts";
 
-type Info = Readonly<Record<string, string>>;
+import { callsIn } from "../../redis/queries.ts";
+import type { KeyId } from "../key-id.ts";
+import type { Info } from "../source-info.ts";
+import { commandsOfEvent, eventClassOf, isWriteHere } from "../write-commands.ts";
 
 const DATABASE_COMMANDS = ["flushdb", "flushall", "swapdb"];
 const GROUP_COMMANDS = ["xreadgroup", "xack", "xackdel", "xdelex", "xnack", "xclaim", "xautoclaim"];
+const WITHOUT_EVENTS = [...DATABASE_COMMANDS, ...GROUP_COMMANDS];
 
 /** Beyond this, changes are left to the next scan. */
 const MAX_BYTES = 64 * 1024 * 1024;
 const ENTRY_BYTES = 100;
+const MAX_EVENTS = 1000;
 const MAX_STREAMS = 10_000;
 const DELAY_PER_STREAM_MS = 10;
 /** A large key or a scan is repeated only after so many times as long as it took. */
@@ -23,22 +27,34 @@ const MIN_BACKOFF_MS = 1000;
 export class Changes {
   /** Why all keys must be scanned again. It continues "because". */
   scanReason: string | undefined;
-  /** Whether the source has changed, and has never sent a notification. */
+  /** Whether the source may have changed, and has never sent a notification. */
   isSilent = false;
+  /** Whether it has sent one. */
+  hasHeard = false;
+  /** Whether it counts its commands. Otherwise nothing shows which notifications are missing. */
+  hasCounts = false;
+  readonly #heardEvents = new Set<string>();
+  /** A command that the source has run, for each class of events. */
+  readonly #ranByClass = new Map<string, string>();
   readonly #keys = new Set<KeyId>();
   readonly #streamsWithGroups = new Set<KeyId>();
   readonly #notBefore = new Map<KeyId, number>();
   #sizeBytes = 0;
-  #hasHeard = false;
   #info: Info | undefined;
 
   get size(): number {
     return this.#keys.size;
   }
 
-  notify(id: KeyId): void {
-    [this.#hasHeard, this.isSilent] = [true, false];
-    this.add(id);
+  /** Write commands that the source has run, although no event of their class has ever arrived. */
+  get unheard(): string[] {
+    const heard = new Set([...this.#heardEvents].flatMap(commandsOfEvent).map(eventClassOf));
+    return [...this.#ranByClass].flatMap(([letter, name]) => (heard.has(letter) ? [] : [name.toUpperCase()]));
+  }
+
+  hear(event: string): void {
+    [this.hasHeard, this.isSilent] = [true, false];
+    if (this.#heardEvents.size < MAX_EVENTS) this.#heardEvents.add(event);
   }
 
   add(id: KeyId): void {
@@ -61,10 +77,24 @@ export class Changes {
       this.#addStreams(now);
       if (this.#streamsWithGroups.size >= MAX_STREAMS) this.scanReason ??= "it has too many streams with groups";
     }
-    if (!this.#hasHeard && Number(info.rdb_changes_since_last_save) > Number(before.rdb_changes_since_last_save)) {
+    const names = [...callsIn(info).keys()];
+    this.hasCounts = names.length > 0;
+    const [changes, earlier] = [Number(info.rdb_changes_since_last_save), Number(before.rdb_changes_since_last_save)];
+    // A write command that changes nothing sends no event either.
+    if (changes !== earlier) this.#expectEvents(names.filter(hasRun), changes > earlier || !this.hasCounts);
+  }
+
+  #expectEvents(commands: readonly string[], mayHaveChanged: boolean): void {
+    const writes = commands.filter((name) => isWriteHere(name) && !WITHOUT_EVENTS.includes(name));
+    for (const name of writes) {
+      const letter = eventClassOf(name);
+      if (letter) this.#ranByClass.set(letter, name);
+    }
+    const missed = this.unheard.filter((name) => writes.includes(name.toLowerCase())).join(", ");
+    if (!this.hasHeard && (mayHaveChanged || missed)) {
       this.isSilent = true;
       this.scanReason ??= "it sends no notifications";
-    }
+    } else if (missed) this.scanReason ??= `it sends no notifications for ${missed}`;
   }
 
   setHasGroups(id: KeyId, hasGroups: boolean): void {

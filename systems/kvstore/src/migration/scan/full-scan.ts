@@ -1,11 +1,10 @@
 /** One pass over the keys of a primary, and then over those that only the store has. It outlasts a broken connection. */
 import { type Client, formatReply } from "../../client/client.ts";
-import { readInfo } from "../../redis/connection.ts";
-import { keyspaceIn } from "../../redis/queries.ts";
 import { itemsOf } from "../../reply.ts";
-import { callOn, type KeyNode, sourceNode, storeNode } from "../compare/keyspace.ts";
+import { callOn, type KeyNode, NO_KEY, sourceNode, storeNode } from "../compare/keyspace.ts";
 import type { ImportClient } from "../import-client.ts";
 import { type KeyId, keyIdOf } from "../key-id.ts";
+import { readDatabases } from "../source-info.ts";
 
 interface Part {
   readonly database: number;
@@ -27,7 +26,7 @@ export class FullScan {
 
   /** `databases` is how many the shards have. */
   static async begin(client: Client, shards: readonly ImportClient[], databases: number): Promise<FullScan> {
-    const parts: Part[] = keyspaceIn(await readInfo(client, "keyspace"));
+    const parts: Part[] = (await readDatabases(client)).map((database) => ({ database }));
     for (const shard of shards)
       for (let database = 0; database < databases; database++) {
         const store = storeNode(shard, database);
@@ -49,8 +48,8 @@ export class FullScan {
       await callOn(store ?? source, "SCAN", this.#cursor, "COUNT", `${PAGE_KEYS}`),
     );
     const keys = itemsOf(page) as readonly Buffer[];
-    const found = store && (await source.read(keys.map((key) => ["EXISTS", key])));
-    await visit(keys.filter((_, i) => !found || found[i] === 0).map((key) => keyIdOf(database, key)));
+    const found = store && (await source.read(keys.map((key) => ["PTTL", key])));
+    await visit(keys.filter((_, i) => !found || found[i] === NO_KEY).map((key) => keyIdOf(database, key)));
     if (!store) this.keys += keys.length;
     this.#cursor = formatReply(next);
     if (this.#cursor === "0") this.#parts.shift();

@@ -7,7 +7,9 @@ import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
 import { ReplyParser } from "../../resp/replies.ts";
 import type { KeyId } from "../key-id.ts";
 
-const PATTERN = "__key*@*__:*";
+type OnChange = (id: KeyId, event: string) => void;
+
+export const PATTERN = "__key*@*__:*";
 const CHANNEL = /^__key(space|event)@(\d+)__:(.*)$/s;
 /** Without traffic, a dead connection would look like a source without writes. */
 const PING_MS = 5000;
@@ -18,7 +20,7 @@ export class Notifications implements Disposable {
   readonly #timer = setInterval(() => this.catchUp().catch(() => {}), PING_MS);
   #failure: unknown;
 
-  private constructor(socket: Socket, node: RedisAddress, onChange: (id: KeyId) => void) {
+  private constructor(socket: Socket, node: RedisAddress, onChange: OnChange) {
     this.#socket = socket;
     this.#listen(new SocketReader(socket, `The Redis at ${addressOf(node)}`), onChange).catch((error: unknown) => {
       this.#failure = error;
@@ -27,7 +29,7 @@ export class Notifications implements Disposable {
   }
 
   /** A source that forbids the subscription is like one whose notifications are off: nothing arrives. */
-  static async open(node: RedisAddress, onChange: (id: KeyId) => void, signal: AbortSignal): Promise<Notifications> {
+  static async open(node: RedisAddress, onChange: OnChange, signal?: AbortSignal): Promise<Notifications> {
     const notifications = new Notifications(await dialRedis(node, DEFAULT_TIMEOUT_MS, signal), node, onChange);
     try {
       for (const words of node.login) {
@@ -58,15 +60,16 @@ export class Notifications implements Disposable {
     return new Promise((resolve, reject) => this.#callers.push({ resolve, reject }));
   }
 
-  async #listen(reader: SocketReader, onChange: (id: KeyId) => void): Promise<never> {
+  async #listen(reader: SocketReader, onChange: OnChange): Promise<never> {
     for (const parser = new ReplyParser(); ; parser.push(await reader.read()))
       for (let reply = parser.next(); reply !== undefined; reply = parser.next()) this.#dispatch(reply, onChange);
   }
 
-  #dispatch(reply: Reply, onChange: (id: KeyId) => void): void {
+  #dispatch(reply: Reply, onChange: OnChange): void {
     const [, , channel, message] = itemsOf(reply) as readonly Buffer[];
     if (!channel || !message) return void this.#callers.shift()?.resolve(reply);
-    const [, kind, database, rest] = CHANNEL.exec(channel.toString("latin1")) ?? [];
-    if (kind) onChange(`${Number(database)} ${kind === "space" ? rest : message.toString("latin1")}`);
+    const [, kind, database, rest = ""] = CHANNEL.exec(channel.toString("latin1")) ?? [];
+    const text = message.toString("latin1");
+    if (kind) onChange(`${Number(database)} ${kind === "space" ? rest : text}`, kind === "space" ? text : rest);
   }
 }

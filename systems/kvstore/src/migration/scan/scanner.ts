@@ -7,7 +7,7 @@
  */
 import type { Client } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
-import { addressOf, openRedis, type RedisAddress, readInfo } from "../../redis/connection.ts";
+import { addressOf, openRedis, type RedisAddress } from "../../redis/connection.ts";
 import { librariesOf, sourceNode } from "../compare/keyspace.ts";
 import type { Environment } from "../follow/environment.ts";
 import { SourceLost, sourceLost } from "../follow/failures.ts";
@@ -22,6 +22,7 @@ import { stepsToCopy } from "../keys/copy-key.ts";
 import { type KeyDump, KeyReader } from "../keys/key-reader.ts";
 import { type CopyRequest, EMPTY_POSITION, isHeld, type Progress, requestOf } from "../progress.ts";
 import type { SourcePrimary } from "../source.ts";
+import { isPrimary, readSourceInfo } from "../source-info.ts";
 import { afterBackoff, Changes } from "./changes.ts";
 import { FullScan, PAGE_KEYS } from "./full-scan.ts";
 import { Notifications } from "./notifications.ts";
@@ -81,9 +82,9 @@ export class Scanner implements Feed {
   }
 
   get progress(): Progress {
-    const { size: lagKeys, isSilent, scanReason } = this.#changes;
+    const { size: lagKeys, isSilent, hasHeard, hasCounts, unheard, scanReason } = this.#changes;
     const phase = this.#writer?.isCopying === false ? "following" : "copying";
-    const scan = { lagKeys, isSilent, isScanning: !!(this.#scan ?? scanReason) };
+    const scan = { lagKeys, isSilent, hasHeard, hasCounts, unheard, isScanning: !!(this.#scan ?? scanReason) };
     return { phase, keys: this.#scan?.pages.keys ?? 0, loadedBytes: 0, dumpBytes: 0, lagBytes: 0, scan };
   }
 
@@ -121,12 +122,17 @@ export class Scanner implements Feed {
     if (last.replid && mayHaveLostData(history, last, last.offset)) throw sourceLost(this.source, history.keys);
     // Another process has other cursors.
     if (runId !== last.runId) this.#scan = undefined;
-    using notifications = await Notifications.open(node, (id) => this.#changes.notify(id), signal);
+    using notifications = await Notifications.open(node, (id, event) => this.#notify(id, event), signal);
     await using client = await openRedis(node, undefined, signal);
     await using reader = new KeyReader(node, signal);
     await writer.commit({ runId, replid, offset });
     [this.#changes.scanReason, this.#nextScanAt] = ["notifications may have been missed", 0];
     return await this.#follow({ node, runId, client, reader, notifications, writer }, signal);
+  }
+
+  #notify(id: KeyId, event: string): void {
+    this.#changes.hear(event);
+    if (this.#environment.exclusions.keepsId(id)) this.#changes.add(id);
   }
 
   async #follow(session: Session, signal: AbortSignal): Promise<never> {
@@ -167,9 +173,9 @@ export class Scanner implements Feed {
   /** Looks for what no notification tells. */
   async #observe(session: Session): Promise<void> {
     const { client, notifications, writer } = session;
-    const info = await readInfo(client, "server", "replication", "persistence", "commandstats");
+    const info = await readSourceInfo(client, "server", "replication", "persistence", "commandstats");
     const { runId, replid, offset } = historyIn(info);
-    if (runId !== session.runId || info.role !== "master") throw failedOver();
+    if (runId !== session.runId || !isPrimary(info)) throw failedOver();
     await notifications.catchUp();
     this.#changes.observe(info, this.#environment.now());
     await writer.settle();
@@ -202,14 +208,15 @@ export class Scanner implements Feed {
     await this.#scan?.pages.step(client, (ids) => this.#copy(session, ids));
     if (!this.#scan?.pages.isDone) return;
     await writer.commit({ phase: "following" });
-    if (this.#changes.isSilent) this.#nextScanAt = afterBackoff(now(), now() - this.#scan.begunAt);
+    if (this.#changes.isSilent || this.#changes.unheard.length > 0)
+      this.#nextScanAt = afterBackoff(now(), now() - this.#scan.begunAt);
     this.#scan = undefined;
     onEvent({ kind: "copied", source });
   }
 
   async #copy({ reader, writer, runId }: Session, all: readonly KeyId[]): Promise<void> {
-    const { now } = this.#environment;
-    const ids = all.filter((id) => this.#router.owns(keyOf(id)));
+    const { now, exclusions } = this.#environment;
+    const ids = all.filter((id) => exclusions.keepsId(id) && this.#router.owns(keyOf(id)));
     for (let at = 0; at < ids.length; at += PAGE_KEYS) {
       let start = now();
       for await (const { point, timeMs, keys } of reader.read(ids.slice(at, at + PAGE_KEYS))) {

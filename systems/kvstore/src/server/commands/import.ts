@@ -156,6 +156,11 @@ const { run, subcommands } = container<Session, [], Promise<Reply>>("import", {
   STATUS: { arity: 2, run: status },
   /** Lets this connection read the copy. It also sees keys and fields that are past their expiry. */
   READ: { arity: 2, run: allowReads },
+  /** `with-field-expiries expired-by key*`. Returns a digest for each key, or null for one that is too large. */
+  DIGEST: {
+    arity: -4,
+    run: async (session, args) => (await import("../import/digest.ts")).digestKeys(session, args.slice(1)),
+  },
 });
 
 export const IMPORT_COMMAND: SessionCommand = {

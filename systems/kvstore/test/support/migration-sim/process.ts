@@ -3,6 +3,7 @@ import assert from "node:assert";
 import { createSerialQueue } from "@coracle/base/async";
 import type { Random, Scheduler } from "@coracle/sim";
 import { KvStoreError } from "../../../src/errors.ts";
+import { Exclusions } from "../../../src/migration/exclusions.ts";
 import type { Shard, Source } from "../../../src/migration/follow/environment.ts";
 import type { FollowEvent } from "../../../src/migration/follow/events.ts";
 import { Follower } from "../../../src/migration/follow/follower.ts";
@@ -47,6 +48,7 @@ export class FollowerProcess {
       shards: world.shards.map((shard, i) => this.#clientOf(shard, i)),
       heartbeats: this.#clientOf(world.shards[0] as SimulatedShard, 0),
       keysOf: (name, args) => (name === "DEL" || name === "RPOPLPUSH" ? args : args.slice(0, 1)),
+      exclusions: new Exclusions(),
       skipsUnsupported: false,
       openSpools: async (streams) =>
         streams.map((name) => this.#diskOf(name).open(this.#delay, world.random.pick([3, 500]))),
