@@ -1,5 +1,5 @@
 /** Migrations from sources that tell little, or that have keys to leave out. */
-import { eventually, freePort } from "@coracle/testing";
+import { eventually, freePort, until } from "@coracle/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { statusLines } from "../src/cli/migrate/reports.ts";
 import { beginMigration } from "../src/migration/begin.ts";
@@ -53,12 +53,17 @@ describe.skipIf(!VALKEY)("a migration", () => {
       undefined,
       digests,
     ]);
-    const [texts = null] = await store.first.read([["IMPORT", "DIGEST", "1", "0", ...keys]]);
     for (const [i, key] of keys.entries()) {
-      const text = (itemsOf(texts)[i] as Buffer | null)?.toString("latin1");
+      const [texts = null] = await store.first.read([["IMPORT", "DIGEST", "1", "0", key]]);
+      const text = (itemsOf(texts)[0] as Buffer | null)?.toString("latin1");
       if (text || !/large|wide/.test(String(key))) expect(text).toBe(textOfDigest(digests[i] as KeyDigest));
     }
 
+    // The same registers in another encoding.
+    await redis.run("pfadd same a b");
+    await until(async () => (await store.first.read([["EXISTS", "same"]]))[0]);
+    await redis.run("pfdebug todense same");
+    keys.push(Buffer.from("same"));
     const planted = [
       ...["del text", "set set 1", "persist later", "setrange wide 1000000 y", "pfadd sketch c", "srem numbers 1"],
       ...["lset large-list 2999 x", "sadd large-set x", "hset large-hash f7 x", "hpersist hash fields 1 f"],

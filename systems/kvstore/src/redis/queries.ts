@@ -1,11 +1,12 @@
 /** Reads the settings and statistics of a Redis. */
 import { type Client, formatReply } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
-import { itemsOf, type Reply } from "../reply.ts";
+import { itemsOf, type Reply, ReplyMap, ReplyPairs } from "../reply.ts";
 import { readInfo } from "./connection.ts";
 
 /** The items of a flat list, two at a time. */
-export function pairsIn(reply: Reply = null): (readonly [Reply, Reply])[] {
+export function pairsIn(reply: Reply = null): readonly (readonly [Reply, Reply])[] {
+  if (reply instanceof ReplyMap || reply instanceof ReplyPairs) return reply.pairs;
   const items = itemsOf(reply);
   const pairs: (readonly [Reply, Reply])[] = [];
   for (let i = 0; i < items.length; i += 2) pairs.push([items[i] ?? null, items[i + 1] ?? null]);

@@ -7,13 +7,14 @@
 import { hash } from "node:crypto";
 import { formatReply } from "../../client/client.ts";
 import type { Words } from "../../rdb/commands.ts";
-import { fieldsIn, pairsIn } from "../../redis/queries.ts";
+import { pairsIn } from "../../redis/queries.ts";
 import { itemsOf, type Reply, ReplyDouble, replyBytes } from "../../reply.ts";
 import { MAX_FIELD_TIME_MS } from "../../store/collections/fields/edits.ts";
 import { DENSE_BYTES, HEADER_BYTES } from "../../store/hyperloglog/dense.ts";
 import { denseCopyOf } from "../../store/hyperloglog/sketch.ts";
 import { MAX_TIME_MS } from "../../store/value.ts";
 import { Checksum, framed, MAX_UNHASHED_LENGTH, UnorderedChecksum } from "./checksum.ts";
+import { toSparse, withRegister } from "../../store/hyperloglog/sparse.ts";
 
 export interface KeyDigest {
   /** `none` for a missing key. */
@@ -149,13 +150,13 @@ function* withExpiries(
   const fields = pairs.map(([field]) => field as Buffer);
   const times = itemsOf(yield* call("HPEXPIRETIME", key, "FIELDS", `${fields.length}`, ...fields));
   return pairs
-    .map(([field, value], i) => [field, value, Math.min(timeIn(times[i]), MAX_FIELD_TIME_MS)])
+    .map(([field, value], i): Reply => [field, value, Math.min(timeIn(times[i]), MAX_FIELD_TIME_MS)])
     .filter((_, i) => dueAt(times[i]) > expiredBy);
 }
 
 const string: ValueReader = function* (key, sum) {
   for (let start = 0; ; start += PAGE_BYTES) {
-    const bytes = (yield* call("GETRANGE", key, `${start}`, `${start + PAGE_BYTES - 1}`)) as Buffer;
+    const bytes = (yield [["GETRANGE", key, `${start}`, `${start + PAGE_BYTES - 1}`]])[0] as Buffer;
     addPage(sum, bytes, start);
     if (bytes.length < PAGE_BYTES) return;
   }
@@ -163,7 +164,9 @@ const string: ValueReader = function* (key, sum) {
 
 /** Adds the `PAGE_BYTES` of a string that begin at `start`. */
 export function addPage(sum: Checksum, bytes: Buffer, start: number): void {
-  const page = (start === 0 && registersOf(bytes)) || bytes;
+  const registers = start === 0 && registersOf(bytes);
+  const page = registers || bytes;
+  if (registers) sum.update("registers ");
   sum.update(page.length > MAX_UNHASHED_LENGTH ? hash("sha256", page) : framed(page));
 }
 
@@ -172,7 +175,9 @@ function registersOf(bytes: Buffer): Buffer | undefined {
   const start = bytes[0] === "H".charCodeAt(0) && bytes.toString("latin1", 0, 5);
   if (start !== "HYLL\x01" && (start !== "HYLL\0" || bytes.length !== DENSE_BYTES)) return undefined;
   try {
-    return denseCopyOf(bytes).subarray(HEADER_BYTES);
+    // Raising no register returns a sparse form that is canonical already, which spares a pass over all registers.
+    const canonical = start === "HYLL\x01" ? withRegister(bytes, { index: 0, value: 0 }) : undefined;
+    return (canonical ?? toSparse(denseCopyOf(bytes)) ?? denseCopyOf(bytes)).subarray(HEADER_BYTES);
   } catch {
     return undefined;
   }
@@ -193,22 +198,28 @@ const zset: ValueReader = (key, sum, options) =>
     return pairs.map(([member, score]) => [member, scoreIn(score)]);
   });
 
+/** Of some fields of a map. Most names are ruled out by their length, before they are decoded. */
+function valuesIn(map: Reply | undefined, ...names: readonly string[]): Reply[] {
+  const pairs = pairsIn(map);
+  const isNamed = (field: Reply, name: string) => (!Buffer.isBuffer(field) || field.length === name.length) && formatReply(field) === name;
+  return names.map((name) => pairs.find(([field]) => isNamed(field, name))?.[1] ?? null);
+}
+
 /** Leaves out what Redis' own replicas don't keep exactly. */
 const stream: ValueReader = function* (key, sum, options) {
   const [info, groups = null] = yield [
     ["XINFO", "STREAM", key],
     ["XINFO", "GROUPS", key],
   ];
-  const fields = fieldsIn(info);
   yield* addInOrder(sum, options, function* (page) {
     return itemsOf(yield* call("XRANGE", key, ...idsOf(page), "COUNT", `${page.count}`));
   });
-  sum.update(framed(["length", "last-generated-id", "entries-added"].map((name) => fields[name] ?? null)));
-  const named = itemsOf(groups).map(fieldsIn);
-  for (const group of named.sort((a, b) => Buffer.compare(a.name as Buffer, b.name as Buffer))) {
-    sum.update(framed(group.name) + framed(group["last-delivered-id"]));
+  sum.update(framed(valuesIn(info, "length", "last-generated-id", "entries-added")));
+  const named = itemsOf(groups).map((group) => valuesIn(group, "name", "last-delivered-id") as [Buffer, Reply]);
+  for (const [name, lastId] of named.sort((a, b) => Buffer.compare(a[0], b[0]))) {
+    sum.update(framed(name) + framed(lastId));
     yield* addInOrder(sum, options, function* (page) {
-      const pending = yield* call("XPENDING", key, group.name as Buffer, ...idsOf(page), `${page.count}`);
+      const pending = yield* call("XPENDING", key, name, ...idsOf(page), `${page.count}`);
       return itemsOf(pending).map((entry) => itemsOf(entry).slice(0, 2));
     });
   }

@@ -60,21 +60,34 @@ export async function compareFinally(
     const sides = { ...nodesOf(source, store, database), ...traits, ...options };
     // Each request to the follower takes a few commits, so it gets many keys at once.
     const differing: Difference[] = [];
-    const compare = async (keys: readonly Buffer[]): Promise<void> => {
-      const found = await differencesIn(sides, keys, sides.now());
+    for await (const { keys, found } of comparePages(sides)) {
+      result.keys += keys;
       result.mendedKeys += found.length;
       if (differing.push(...found) >= BATCH_KEYS) await makeEqual(sides, differing.splice(0));
       await options.afterBatch(result);
-    };
-    for await (const keys of scanKeys(sides.source, sides.exclusions)) {
-      result.keys += keys.length;
-      await compare(keys);
     }
-    for await (const keys of scanKeys(sides.store, sides.exclusions))
-      await compare(await missingOn(sides.source, keys));
     await makeEqual(sides, differing);
   }
   return result;
+}
+
+/** The source's keys, and then those that only the store has. A page begins early, so that no side waits for another. */
+async function* comparePages(sides: Nodes & Traits) {
+  const compare = async (side: "source" | "store", page: readonly Buffer[]) => {
+    const keys = side === "source" ? page : await missingOn(sides.source, page);
+    return { keys: side === "source" ? keys.length : 0, found: await differencesIn(sides, keys, sides.now()) };
+  };
+  const begun: ReturnType<typeof compare>[] = [];
+  // A `KeyReader` serves one caller at a time.
+  const ahead = sides.dumped ? 0 : 1;
+  for (const side of ["source", "store"] as const)
+    for await (const page of scanKeys(sides[side], sides.exclusions)) {
+      begun.push(compare(side, page));
+      // It rejects when its turn comes.
+      begun.at(-1)?.catch(() => {});
+      yield* begun.splice(0, begun.length - ahead);
+    }
+  yield* begun;
 }
 
 async function makeEqual(sides: Nodes & Traits & FinalOptions, differing: readonly Difference[]): Promise<void> {
@@ -136,7 +149,7 @@ async function digestsByStore({ store, hasFieldExpiry }: Nodes & Traits, all: re
     const [reply = null] = await node.read([["IMPORT", "DIGEST", hasFieldExpiry ? "1" : "0", `${expiredBy}`, ...keys]]);
     return itemsOf(reply);
   });
-  return new Map(all.map((key, i) => [key, texts[i]]));
+  return new Map<Buffer, Reply | undefined>(all.map((key, i) => [key, texts[i]]));
 }
 
 const isShownEqual = (digest: KeyDigest | ReplyError, text: Reply | undefined): boolean =>
