@@ -5,7 +5,6 @@ import { statusLines } from "../src/cli/migrate/reports.ts";
 import { beginMigration } from "../src/migration/begin.ts";
 import { check } from "../src/migration/check/check.ts";
 import { compare } from "../src/migration/compare/compare.ts";
-import { type KeyDigest, textOfDigest } from "../src/migration/compare/digests.ts";
 import { differencesIn } from "../src/migration/compare/final.ts";
 import { scanKeys } from "../src/migration/compare/keyspace.ts";
 import { nodesOf, readDigests, readTraits } from "../src/migration/compare/sides.ts";
@@ -17,6 +16,7 @@ import { readSource } from "../src/migration/source.ts";
 import { readMigrationStatus } from "../src/migration/status.ts";
 import { isWriteHere } from "../src/migration/write-commands.ts";
 import { openRedis } from "../src/redis/connection.ts";
+import { type KeyDigest, textOfDigest } from "../src/redis/digests.ts";
 import { readWrites } from "../src/redis/queries.ts";
 import { itemsOf } from "../src/reply.ts";
 import { send, wordsOf } from "./support/conversation.ts";
@@ -103,7 +103,12 @@ describe.skipIf(!VALKEY)("a migration", () => {
     await beginMigration({ target: solo.target, source: "a test", replace: true, exclude });
     await using _following = await scan(redis.source, solo.target);
     await expect(beginMigration({ target: solo.target, source: "a test", exclude: ["*"] })).rejects.toThrow("abort");
-    await redis.run("sunionstore kept health:set", "mset health:a 1 a 1 b 1 c 1", "rename b health:b", "del c health:a");
+    await redis.run(
+      "sunionstore kept health:set",
+      "mset health:a 1 a 1 b 1 c 1",
+      "rename b health:b",
+      "del c health:a",
+    );
     const stops = ["health:time", "late"].map((key) => redis.repeat((n) => [`set ${key} ${n}`]));
     await expect(cutover(sidesOf(redis))).rejects.toThrow(/the key "late".*did not take place/s);
     await stops[1]?.();

@@ -25,43 +25,46 @@ const readAt = async (port: number) => received(READS, await send(port, ...READS
 const ttlAt = async (port: number) => Number((await send(port, ["pttl", "later"]))[0]?.slice(1));
 
 for (const service of SERVICES)
-  it.skipIf(!programOf(service))(`${service.name} is ${service.comparisons ? "left with all keys" : "refused"}`, async () => {
-    const { server, source } = await startStandIn(service);
-    const sides = { source, target: solo.target, ...PATIENT };
-    await send(server.port, ...SETUP_COMMANDS.filter(([name]) => name !== "function"));
-    await send(server.port, ["mset", ...many(500, (i) => [`{k}${i}`, `${i}`])]);
-    const { keys, findings } = await check(sides);
-    const errors = findings.filter(({ level }) => level === "error").map(({ message }) => message);
-    if (service.comparisons === 0) return void expect(errors).toEqual([expect.stringContaining("export a snapshot")]);
-    expect([errors, keys]).toEqual([[], service.heartbeat ? 516 : 515]);
+  it.skipIf(!programOf(service))(
+    `${service.name} is ${service.comparisons ? "left with all keys" : "refused"}`,
+    async () => {
+      const { server, source } = await startStandIn(service);
+      const sides = { source, target: solo.target, ...PATIENT };
+      await send(server.port, ...SETUP_COMMANDS.filter(([name]) => name !== "function"));
+      await send(server.port, ["mset", ...many(500, (i) => [`{k}${i}`, `${i}`])]);
+      const { keys, findings } = await check(sides);
+      const errors = findings.filter(({ level }) => level === "error").map(({ message }) => message);
+      if (service.comparisons === 0) return void expect(errors).toEqual([expect.stringContaining("export a snapshot")]);
+      expect([errors, keys]).toEqual([[], service.heartbeat ? 516 : 515]);
 
-    const stop = server.repeat((n) => [
-      "incr counter",
-      `rpush queue ${n}`,
-      `set job:${n} 1`,
-      `del job:${n - 1}`,
-      `set lock:${n} 1 px 300`,
-    ]);
-    await using following = await scan(source, solo.target);
-    const lines = statusLines(await readMigrationStatus(solo.target, source)).join("\n");
-    expect(lines).not.toContain("problem");
-    if (service.comparisons === 2) expect(lines).toMatch(/lag +unknown/);
-    expect((await compare({ ...sides, maxPauseMs: 0 })).differences.join()).not.toMatch(/large|stream|later|\{k/);
-    const advice: string[] = [];
-    await estimateCutover({ ...sides, onAdvice: (text) => advice.push(text) });
-    expect(advice).toEqual([expect.stringContaining("needs --writers-stopped")]);
-    const stopped = { ...sides, areWritersStopped: true };
-    await expect(cutover(stopped)).rejects.toThrow(/the key "(counter|queue|job|lock).*did not take place/s);
+      const stop = server.repeat((n) => [
+        "incr counter",
+        `rpush queue ${n}`,
+        `set job:${n} 1`,
+        `del job:${n - 1}`,
+        `set lock:${n} 1 px 300`,
+      ]);
+      await using following = await scan(source, solo.target);
+      const lines = statusLines(await readMigrationStatus(solo.target, source)).join("\n");
+      expect(lines).not.toContain("problem");
+      if (service.comparisons === 2) expect(lines).toMatch(/lag +unknown/);
+      expect((await compare({ ...sides, maxPauseMs: 0 })).differences.join()).not.toMatch(/large|stream|later|\{k/);
+      const advice: string[] = [];
+      await estimateCutover({ ...sides, onAdvice: (text) => advice.push(text) });
+      expect(advice).toEqual([expect.stringContaining("needs --writers-stopped")]);
+      const stopped = { ...sides, areWritersStopped: true };
+      await expect(cutover(stopped)).rejects.toThrow(/the key "(counter|queue|job|lock).*did not take place/s);
 
-    await stop();
-    const { comparison, warnings } = await cutover(stopped);
-    expect([comparison?.keys, await following.ended]).toEqual([518, "finished"]);
-    expect(warnings.join().includes("does not show all writes")).toBe(service.comparisons === 2);
-    expect(await readAt(solo.server.port)).toEqual(await readAt(server.port));
-    const [before, ours, after] = [await ttlAt(server.port), await ttlAt(solo.server.port), await ttlAt(server.port)];
-    expect(ours).toSatisfy((ttl: number) => after - 1000 <= ttl && ttl <= before + 1000);
-    const keysAt = async (port: number) => (await send(port, ["keys", "*"])).join().match(/(job:|Elasti)\w+/g);
-    expect(await keysAt(solo.server.port)).toEqual(
-      (await keysAt(server.port))?.filter((key) => key !== service.heartbeat),
-    );
-  });
+      await stop();
+      const { comparison, warnings } = await cutover(stopped);
+      expect([comparison?.keys, await following.ended]).toEqual([518, "finished"]);
+      expect(warnings.join().includes("does not show all writes")).toBe(service.comparisons === 2);
+      expect(await readAt(solo.server.port)).toEqual(await readAt(server.port));
+      const [before, ours, after] = [await ttlAt(server.port), await ttlAt(solo.server.port), await ttlAt(server.port)];
+      expect(ours).toSatisfy((ttl: number) => after - 1000 <= ttl && ttl <= before + 1000);
+      const keysAt = async (port: number) => (await send(port, ["keys", "*"])).join().match(/(job:|Elasti)\w+/g);
+      expect(await keysAt(solo.server.port)).toEqual(
+        (await keysAt(server.port))?.filter((key) => key !== service.heartbeat),
+      );
+    },
+  );

@@ -4,7 +4,6 @@ import { unchangedRefusal } from "../errors.ts";
 import { compileGlob, type Glob } from "../server/glob.ts";
 import type { ImportClient, ImportRecord } from "./import-client.ts";
 import { type KeyId, keyOf } from "./key-id.ts";
-import { keyIdsOf, type Step } from "./keys/marks.ts";
 import { FOLLOWER_NOTE } from "./progress.ts";
 
 /** ElastiCache writes the time into this key, to measure the lag of its replicas. It is always left out. */
@@ -33,22 +32,6 @@ export class Exclusions {
   };
 
   readonly keepsId = (id: KeyId): boolean => this.keeps(keyOf(id));
-
-  /** What remains of a step. A command can't be replayed without some of its keys, so its others are copied again. */
-  filter(step: Step): Step | undefined {
-    if (step.kind === "mark") return this.#mark(step.ids, step.reason);
-    if (step.kind !== "command") return step;
-    // SORT's patterns read keys that it does not name.
-    if (step.keys.every(this.keeps) && (step.words[0] !== "SORT" || this.#globs.length === 0)) return step;
-    const [[name], keys] = [step.words, step.keys.filter(this.keeps)];
-    if (keys.length > 0 && (name === "DEL" || name === "UNLINK")) return { ...step, words: [name, ...keys], keys };
-    return this.#mark(keyIdsOf(step), `the source ran ${name}, which may need a key that is left out`);
-  }
-
-  #mark(all: readonly KeyId[], reason: string): Step | undefined {
-    const ids = all.filter(this.keepsId);
-    return ids.length > 0 ? { kind: "mark", ids, reason } : undefined;
-  }
 }
 
 export const readExclusions = async (first: ImportClient): Promise<Exclusions> =>

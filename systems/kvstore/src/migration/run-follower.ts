@@ -21,7 +21,7 @@ import { historyIn } from "./follow/resume.ts";
 import type { KeysOf } from "./follow/router.ts";
 import { SpoolFolder } from "./follow/spool-folder.ts";
 import { ImportClient, openImportClients } from "./import-client.ts";
-import { KeyReader } from "./keys/key-reader.ts";
+import { KeyReader } from "./key-reader.ts";
 import { Scanner } from "./scan/scanner.ts";
 import { closeAll } from "./sides.ts";
 import { askSource, readSource } from "./source.ts";

@@ -12,7 +12,7 @@ import {
   type ImportStatus,
   openImportClients,
 } from "./import-client.ts";
-import { KeyReader } from "./keys/key-reader.ts";
+import { KeyReader } from "./key-reader.ts";
 import { hasReached, heartbeatOf, isSettled, positionOf } from "./progress.ts";
 import { readSource, type SourcePrimary, type SourceTopology } from "./source.ts";
 import { isPrimary, readSourceInfo } from "./source-info.ts";

@@ -4,8 +4,8 @@
  * only if it provably stood still meanwhile: under WATCH, or else under a short pause of the source's writers.
  */
 
+import { differenceOf, type KeyDigest } from "../../redis/digests.ts";
 import { ReplyError } from "../../reply.ts";
-import { differenceOf, type KeyDigest } from "./digests.ts";
 import { BATCH_KEYS, batchesOf, missingOn, nodeOf, scanKeys } from "./keyspace.ts";
 import { type Nodes, readDigests, type Traits } from "./sides.ts";
 

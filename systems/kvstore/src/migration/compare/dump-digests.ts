@@ -1,12 +1,20 @@
-/** The digests of digests.ts, from a key's DUMP. For a source that lacks some of their reads, as Redis 6 does. */
+/** The digests of redis/digests.ts, from a key's DUMP. For a source that lacks some of their reads, as Redis 6 does. */
 import type { RdbElement } from "../../rdb/types.ts";
+import { Checksum, framed, UnorderedChecksum } from "../../redis/checksum.ts";
+import {
+  addPage,
+  digestOf,
+  type KeyDigest,
+  MISSING,
+  PAGE_BYTES,
+  type ReadOptions,
+  scoreIn,
+} from "../../redis/digests.ts";
 import { ReplyError } from "../../reply.ts";
 import { MAX_FIELD_TIME_MS } from "../../store/collections/fields/edits.ts";
 import { textOfId } from "../../store/collections/streams/ids.ts";
+import type { KeyDump } from "../key-reader.ts";
 import { elementsOfKey } from "../keys/copy-key.ts";
-import type { KeyDump } from "../keys/key-reader.ts";
-import { Checksum, framed, UnorderedChecksum } from "./checksum.ts";
-import { addPage, digestOf, type KeyDigest, MISSING, PAGE_BYTES, type ReadOptions, scoreIn } from "./digests.ts";
 
 type Of<Kind> = RdbElement & { readonly kind: Kind };
 

@@ -6,11 +6,11 @@
  */
 import { pause } from "@coracle/base/async";
 import { KvStoreError } from "../../errors.ts";
+import { differenceOf, digestInText, type KeyDigest, TTL_TOLERANCE_MS } from "../../redis/digests.ts";
 import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
 import { readExclusions } from "../exclusions.ts";
 import { describeKey, type KeyId, keyIdOf } from "../key-id.ts";
 import type { SourceSide, StoreSide } from "../sides.ts";
-import { differenceOf, digestInText, type KeyDigest, TTL_TOLERANCE_MS } from "./digests.ts";
 import { BATCH_KEYS, batchesOf, byNode, missingOn, scanKeys } from "./keyspace.ts";
 import {
   compareLibraries,

@@ -4,13 +4,13 @@ import { copyOf } from "../../buffers.ts";
 import { type Client, formatReply } from "../../client/client.ts";
 import { KvStoreError } from "../../errors.ts";
 import type { Words } from "../../rdb/commands.ts";
+import type { Reading } from "../../redis/digests.ts";
 import { fieldsIn } from "../../redis/queries.ts";
 import { itemsOf, type Reply, ReplyError } from "../../reply.ts";
 import { hasSlot, type SlotRanges, slotOf } from "../../shards/slot.ts";
 import type { Exclusions } from "../exclusions.ts";
 import type { ImportClient } from "../import-client.ts";
 import { isForbidden, readSourceInfo } from "../source-info.ts";
-import type { Reading } from "./digests.ts";
 
 export interface KeyNode {
   readonly slots: SlotRanges;

@@ -1,13 +1,13 @@
 /** What every comparison reads of the two sides, beside their keys. */
 
 import type { Client } from "../../client/client.ts";
+import { type KeyDigest, type ReadOptions, readDigest } from "../../redis/digests.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
 import type { Exclusions } from "../exclusions.ts";
 import { type KeyId, keyIdOf } from "../key-id.ts";
 import { type OpenPrimary, type SourceSide, type StoreSide, tryOnAll } from "../sides.ts";
 import { isForbidden, PROBE_KEY, readDatabases, readSourceInfo, timeMsIn } from "../source-info.ts";
-import { type KeyDigest, type ReadOptions, readDigest } from "./digests.ts";
 import { digestOfDump } from "./dump-digests.ts";
 import { byNode, hiddenLibraries, type KeyNode, librariesOf, readEach, sourceNode, storeNode } from "./keyspace.ts";
 
@@ -19,7 +19,7 @@ export interface Nodes {
 
 export interface Traits {
   readonly hasFieldExpiry: boolean;
-  /** Given if the source lacks some of the reads of digests.ts, so that its keys are read by DUMP. */
+  /** Given if the source lacks some of the reads of redis/digests.ts, so that its keys are read by DUMP. */
   readonly dumped: readonly OpenPrimary[] | undefined;
   readonly exclusions: Exclusions;
   /** The time on the source. */
@@ -32,7 +32,7 @@ export const nodesOf = ({ primaries }: SourceSide, { shards }: StoreSide, databa
   database,
 });
 
-/** Those of digests.ts. XINFO's own error for a missing key shows that it is allowed. */
+/** Those of redis/digests.ts. XINFO's own error for a missing key shows that it is allowed. */
 const READS = [
   "TYPE %",
   "PEXPIRETIME %",

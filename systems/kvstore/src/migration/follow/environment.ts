@@ -5,7 +5,7 @@ import type { ReplicaLink } from "../../redis/replica-link.ts";
 import type { Exclusions } from "../exclusions.ts";
 import type { ImportClient } from "../import-client.ts";
 import type { KeyId } from "../key-id.ts";
-import type { KeyDumps } from "../keys/key-reader.ts";
+import type { KeyDumps } from "../key-reader.ts";
 import type { SourceTopology } from "../source.ts";
 import type { FollowEvent } from "./events.ts";
 import type { Feed, FeedOptions } from "./feed.ts";

@@ -8,6 +8,7 @@ import { bytesOf } from "../../rdb/commands.ts";
 import type { ImportError, ImportRecord } from "../import-client.ts";
 import { jsonBytes, type KeyId, MAX_LIST_BYTES } from "../key-id.ts";
 import { type CommandStep, keyIdsOf, listMarks, type Marks, type Step, sift } from "../keys/marks.ts";
+import { withoutExcluded } from "../keys/without-excluded.ts";
 import { type Position, positionOf, positionText } from "../progress.ts";
 import type { Environment, Shard } from "./environment.ts";
 import { cannotCarry, isRefusal, TryCopyAnew } from "./failures.ts";
@@ -113,7 +114,7 @@ export class Writer {
   }
 
   add(shard: number, whole: Step, advance: Advance): void {
-    const step = this.#exclusions.filter(whole);
+    const step = withoutExcluded(this.#exclusions, whole);
     if (!step) return;
     const batch = this.#batches[shard] as Batch;
     batch.steps.push(step);

@@ -6,7 +6,7 @@ import { elementsInPayload } from "../../rdb/payload.ts";
 import { unsupported } from "../../rdb/primitives.ts";
 import type { KeyName, RdbElement } from "../../rdb/types.ts";
 import { databaseOf, describeKey, keyOf } from "../key-id.ts";
-import type { KeyDump } from "./key-reader.ts";
+import type { KeyDump } from "../key-reader.ts";
 import type { Step } from "./marks.ts";
 
 export interface CopyOptions {

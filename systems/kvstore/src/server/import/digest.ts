@@ -3,8 +3,8 @@
  * reads for itself every key whose digest is not the source's, so another release's digests only cost time.
  */
 import { fromLatin1 } from "../../buffers.ts";
-import { type ReadOptions, readDigest, textOfDigest } from "../../migration/compare/digests.ts";
 import type { Words } from "../../rdb/commands.ts";
+import { type ReadOptions, readDigest, textOfDigest } from "../../redis/digests.ts";
 import { type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
 import { unlessLong } from "../../store/meter.ts";
@@ -13,7 +13,6 @@ import { checkPrimary } from "../access.ts";
 import { type Args, answerRead, type ReadCommand, readCommand } from "../command.ts";
 import { admitRead } from "../session/read-access.ts";
 import type { Session } from "../session/session.ts";
-import { runsOf } from "../../migration/key-id.ts";
 
 /** A digest has about a kilobyte at most. */
 const MAX_KEYS = 4096;
@@ -29,7 +28,8 @@ export async function digestKeys(session: Session, [withFields, time, ...keys]: 
   if (keys.length > MAX_KEYS) return new ReplyError(`ERR IMPORT DIGEST takes at most ${MAX_KEYS} keys`);
   const refusal = checkPrimary(backend) ?? (await admitRead(session));
   if (refusal) return refusal;
-  const [digesting, chunks] = [commandFor(session, options), runsOf(keys, CHUNK_KEYS, () => 1)];
+  const digesting = commandFor(session, options);
+  const chunks = keys.flatMap((_, i) => (i % CHUNK_KEYS === 0 ? [keys.slice(i, i + CHUNK_KEYS)] : []));
   const digests = await mapInTurns(chunks, (chunk) => {
     const found = !backend.store.isRestoring && unlessLong(workLimits, () => session.runRead(digesting, chunk));
     return Array.isArray(found) ? found : chunk.map(() => null);

@@ -6,7 +6,7 @@ import { KvStoreError } from "../../../src/errors.ts";
 import type { Link } from "../../../src/migration/follow/environment.ts";
 import type { History } from "../../../src/migration/follow/resume.ts";
 import type { KeyId } from "../../../src/migration/key-id.ts";
-import type { KeyDumps } from "../../../src/migration/keys/key-reader.ts";
+import type { KeyDumps } from "../../../src/migration/key-reader.ts";
 import { payloadOf } from "../../../src/rdb/payload.ts";
 import type { RdbKey } from "../../../src/rdb/types.ts";
 import { dumpOf } from "../../../src/rdb/writer.ts";

@@ -1,7 +1,7 @@
 /** Checksums of replies. Most values are so short that comparing them whole costs less than hashing them. */
 import { hash } from "node:crypto";
-import { latin1 } from "../../buffers.ts";
-import type { Reply } from "../../reply.ts";
+import { latin1 } from "../buffers.ts";
+import type { Reply } from "../reply.ts";
 
 export const MAX_UNHASHED_LENGTH = 1024;
 

@@ -5,16 +5,16 @@
  */
 
 import { hash } from "node:crypto";
-import { formatReply } from "../../client/client.ts";
-import type { Words } from "../../rdb/commands.ts";
-import { pairsIn } from "../../redis/queries.ts";
-import { itemsOf, type Reply, ReplyDouble, replyBytes } from "../../reply.ts";
-import { MAX_FIELD_TIME_MS } from "../../store/collections/fields/edits.ts";
-import { DENSE_BYTES, HEADER_BYTES } from "../../store/hyperloglog/dense.ts";
-import { denseCopyOf } from "../../store/hyperloglog/sketch.ts";
-import { MAX_TIME_MS } from "../../store/value.ts";
+import { formatReply } from "../client/client.ts";
+import type { Words } from "../rdb/commands.ts";
+import { itemsOf, type Reply, ReplyDouble, replyBytes } from "../reply.ts";
+import { MAX_FIELD_TIME_MS } from "../store/collections/fields/edits.ts";
+import { DENSE_BYTES, HEADER_BYTES } from "../store/hyperloglog/dense.ts";
+import { denseCopyOf } from "../store/hyperloglog/sketch.ts";
+import { toSparse, withRegister } from "../store/hyperloglog/sparse.ts";
+import { MAX_TIME_MS } from "../store/value.ts";
 import { Checksum, framed, MAX_UNHASHED_LENGTH, UnorderedChecksum } from "./checksum.ts";
-import { toSparse, withRegister } from "../../store/hyperloglog/sparse.ts";
+import { pairsIn } from "./queries.ts";
 
 export interface KeyDigest {
   /** `none` for a missing key. */
@@ -201,7 +201,8 @@ const zset: ValueReader = (key, sum, options) =>
 /** Of some fields of a map. Most names are ruled out by their length, before they are decoded. */
 function valuesIn(map: Reply | undefined, ...names: readonly string[]): Reply[] {
   const pairs = pairsIn(map);
-  const isNamed = (field: Reply, name: string) => (!Buffer.isBuffer(field) || field.length === name.length) && formatReply(field) === name;
+  const isNamed = (field: Reply, name: string) =>
+    (!Buffer.isBuffer(field) || field.length === name.length) && formatReply(field) === name;
   return names.map((name) => pairs.find(([field]) => isNamed(field, name))?.[1] ?? null);
 }
 
