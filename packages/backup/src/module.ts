@@ -119,6 +119,11 @@ export interface BackupModule {
    */
   fillDisk?(context: BackupContext, options: { readonly pod: string; readonly parent: string }): Promise<void>;
   /**
+   * Lets a shard that has begun empty serve the slots that no shard owns, without keys. Resolves once all slots are served.
+   * `parent` is as for `fillDisk`.
+   */
+  serveLostSlots?(context: BackupContext, options: { readonly shard: number; readonly parent: string }): Promise<void>;
+  /**
    * Writes every private key that may hold coins into an existing folder, also from volumes without a running pod.
    * Rejects if one can't be read. The result says how to import them.
    */

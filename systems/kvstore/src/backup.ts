@@ -10,6 +10,7 @@ import { findBackup } from "./backup/backup-file.ts";
 import { checkSource, restore as restoreFile } from "./backup/restore.ts";
 import { withProgress } from "./backup/restore-progress.ts";
 import { describeRestore } from "./backup/restore-report.ts";
+import { adoptLostSlots } from "./backup/shards/lost-slots.ts";
 import type { RestoreScope } from "./backup/shards/restore-plan.ts";
 import type { Target } from "./client/client.ts";
 import { KvStoreError } from "./errors.ts";
@@ -64,6 +65,13 @@ export const restore: BackupModule["restore"] = async (context, options) => {
     return load(context, { ...options, target, path });
   });
   return { ...result, text: describeRestore(result) };
+};
+
+export const serveLostSlots: NonNullable<BackupModule["serveLostSlots"]> = (context, { shard, parent: dir }) => {
+  const waitMs = context.timeoutMs ?? DEFAULT_WAIT_MS;
+  return withTunnel(context, (target) =>
+    withProgress(context.log, (progress) => adoptLostSlots({ target, shard, dir, waitMs, progress })),
+  );
 };
 
 export const findLosses: NonNullable<BackupModule["findLosses"]> = (context, action) => {

@@ -3,6 +3,8 @@ import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/backup/backup.ts";
 import { restore } from "../src/backup/restore.ts";
+import { RestoreProgress } from "../src/backup/restore-progress.ts";
+import { adoptLostSlots } from "../src/backup/shards/lost-slots.ts";
 import { callOnce, formatReply } from "../src/client/client.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { callOn, ShardedStore, shardsOf } from "./support/shards.ts";
@@ -49,6 +51,25 @@ it("a lost shard 0 gets back the slots that it had last, although slots have mov
   store.want(2);
   await store.balanced();
   expect(await onEach(store, "GET")).toEqual(expected);
+});
+
+it("without a backup, a shard adopts only slots that are lost, and has the store's users", async () => {
+  await using store = await ShardedStore.create({ shards: 2, wanted: 2 });
+  await store.balanced();
+  await onEach(store, "SET", "kept");
+  const [target, owners] = [await targetOf(store, 0), await ownersOf(store)];
+  await callOnce(target, "ACL", "SETUSER", "ann", "on");
+  const adopt = (waitMs: number) =>
+    adoptLostSlots({ target, shard: 1, dir: tempDir(), waitMs, progress: new RestoreProgress() });
+  await adopt(60_000);
+  expect(await onEach(store, "GET")).toEqual(KEYS.map(() => "kept"));
+  await store.groups[1]?.[Symbol.asyncDispose]();
+  await expect(adopt(0)).rejects.toThrow("Nothing was changed");
+  await store.addShard(1);
+  await adopt(60_000);
+  await onEach(store, "SETNX", "anew");
+  expect(await onEach(store, "GET")).toEqual(owners.map((owner) => (owner === 0 ? "kept" : "anew")));
+  expect(String(await callOnce(await targetOf(store, 1), "ACL", "USERS"))).toContain("ann");
 });
 
 it.each([

@@ -5,7 +5,8 @@ import { messageOf } from "@coracle/base";
 import { quoted } from "@coracle/base/quote";
 import { writeErr } from "@coracle/base/terminal";
 import { resources } from "@coracle/kube";
-import { backupContextOf, withLog } from "../backup-context.ts";
+import { backupContextOf, backupModuleOf, withLog } from "../backup-context.ts";
+import { scratchFolder } from "../backups/scratch.ts";
 import { isConfirmed } from "../confirm.ts";
 import { connect } from "../connect.ts";
 import { namespaceOf, refOf, type SystemDeployment } from "../deployment.ts";
@@ -76,7 +77,14 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   const namespace = namespaceOf(deployment);
   const steps = await check(call, deployment, emergency);
   const report = { system: name, namespace, steps };
-  const slots = slotLines(call, deployment, steps);
+  // The first takes the slots of all that begin empty.
+  const [heir] = steps.flatMap(({ emptiedShard }) => emptiedShard ?? []);
+  const slots =
+    heir === undefined
+      ? []
+      : [
+          `Shard ${heir} then serves the lost slots, without keys. That takes a temporary backup of the other shards on this machine.`,
+        ];
   const preview = [...steps.flatMap(stepLines), emergency.consequence, ...slots].join("\n");
   if (options.dryRun === true)
     return output.result({ ...report, isDryRun: true }, () => `${preview}\nNothing was changed.`);
@@ -92,16 +100,11 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   if (!isDeepStrictEqual(termsOf(await check(call, deployment, emergency)), termsOf(steps)))
     throw refusal("The members report something else by now. Run the command again.");
   const advice = `An annotation that was set stays, and members may still act on it. See: ${hint("status", call, deployment)}`;
-  await adviseOnInterrupt(advice, () =>
-    runStep(emergency.title, (log) => carryOut(withLog(context, log), deployment, steps)),
-  ).catch((cause: unknown) => {
-    throw new CliError(`${messageOf(cause)}\n${advice}`, { cause });
-  });
-  output.result({ ...report, kept }, () =>
-    [
-      `Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`,
-      ...slots,
-    ].join("\n"),
+  await runAdvised(emergency.title, advice, (log) => carryOut(withLog(context, log), deployment, steps));
+  if (heir !== undefined) await serveLostSlots(call, context, deployment, heir);
+  output.result(
+    { ...report, kept },
+    () => `Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`,
   );
 }
 
@@ -145,16 +148,29 @@ const termsOf = (steps: readonly Step[]) => steps.map(({ findings: _, ...terms }
 const hint = (command: string, call: CommandContext, deployment: SystemDeployment): string =>
   `coracle ${command} ${quoted(deployment.system.name)}${targetFlags(refOf(call, deployment))}`;
 
-/** Only a restore gives lost slots an owner, after a census of all shards. It finds those of every emptied shard. */
-function slotLines(call: CommandContext, deployment: SystemDeployment, steps: readonly Step[]): string[] {
-  const [shard] = steps.flatMap(({ emptiedShard }) => emptiedShard ?? []);
-  if (shard === undefined) return [];
-  return [
-    "A shard that begins empty does not get its slots back. If coracle status then shows slots unavailable, serve them without keys:",
+async function serveLostSlots(
+  call: CommandContext,
+  context: BackupContext,
+  deployment: SystemDeployment,
+  shard: number,
+): Promise<void> {
+  const advice = [
+    "The loss is accepted, but its slots may still be unavailable. If coracle status says so once every shard has a primary, run:",
     `  ${hint("backup", call, deployment)} --allow-missing-slots --out other-shards`,
     `  ${hint("restore", call, deployment)} --shard ${shard} --from other-shards/*-incomplete --force`,
-  ];
+  ].join("\n");
+  await runAdvised("Serve the lost slots", advice, async (log) => {
+    const module = await backupModuleOf(deployment.system);
+    if (!module?.serveLostSlots) throw new CliError(`${deployment.system.name} can't give lost slots an owner.`);
+    await module.serveLostSlots(withLog(context, log), { shard, parent: await scratchFolder(call.home) });
+  });
 }
+
+/** The advice follows an error or an interrupt. */
+const runAdvised = (title: string, advice: string, work: (log: BackupContext["log"]) => Promise<void>): Promise<void> =>
+  adviseOnInterrupt(advice, () => runStep(title, work)).catch((cause: unknown) => {
+    throw new CliError(`${messageOf(cause)}\n${advice}`, { cause });
+  });
 
 function stepLines({ kind, name, annotations, findings, silent, needsRestart }: Step): string[] {
   const words = Object.entries(annotations).map(([key, value]) => (value === null ? `${key}-` : `${key}=${value}`));

@@ -146,8 +146,7 @@ withSystem("kvstore", () => {
     await whileStopped(/kvstore-[23]$/, empty);
     await untilPlanned("accept-loss kvstore");
     expect(await coracle.sh("coracle accept-loss kvstore --shard 0 --yes")).toMatchObject(refusal(1, "no loss"));
-    const text = await coracle.ok("coracle accept-loss kvstore --shard 1 --yes --no-backup --timeout 120");
-    await coracle.ok(`${text.match(/^ {2}coracle .*/gm).join(" && ")} --yes`, { cwd: coracle.home });
+    await coracle.ok("coracle accept-loss kvstore --shard 1 --yes --no-backup --timeout 120");
     expect(await client("read b")).toContain("other");
     await client("put invoice again");
   });
