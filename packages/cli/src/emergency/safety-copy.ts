@@ -20,7 +20,9 @@ interface Volume {
 }
 
 /** Only root may read it. */
-const LOST_AND_FOUND = "./lost+found";
+const LOST_AND_FOUND = "lost+found";
+/** Two blocks of zeros, which `tar` refuses to write by themselves. */
+const EMPTY_ARCHIVE = new Uint8Array(1024);
 const CHANGED = /^(tar: .*: (file changed as we read it|File removed before we read it|File shrank .*)\n)+$/;
 
 const volumesOf = (pod: Pod): Volume[] =>
@@ -73,9 +75,21 @@ async function requireRoom(context: BackupContext, folder: string, volumes: read
   context.log(sizes);
 }
 
+/** The images have BusyBox, whose `tar` has no option to exclude a file. */
+async function entriesOf(context: BackupContext, volume: Volume): Promise<string[]> {
+  const { code, stdout, stderr } = await readOutput(context, volume, ["ls", "-1A", volume.path]);
+  if (code !== 0) throw new CliError(`ls ended with ${code} in ${volume.name}: ${stderr}`);
+  return stdout.split("\n").flatMap((name) => (name && name !== LOST_AND_FOUND ? `./${name}` : []));
+}
+
 async function copy(context: BackupContext, folder: string, volume: Volume): Promise<"whole" | "changed"> {
   const file = join(folder, `${volume.claim}.tar`);
-  const command = ["tar", "-cSf", "-", "-C", volume.path, "--exclude", LOST_AND_FOUND, "."];
+  const entries = await entriesOf(context, volume);
+  if (entries.length === 0) {
+    await replaceFile(file, EMPTY_ARCHIVE);
+    return "whole";
+  }
+  const command = ["tar", "-cf", "-", "-C", volume.path, ...entries];
   const { code, stderr } = await copyOutput(context, volume, command, file);
   const hasChanged = code === 1 && CHANGED.test(stderr.replace(/.*socket ignored\n/g, ""));
   if (code !== 0 && !hasChanged) throw new CliError(`tar ended with ${code} in ${volume.name}: ${stderr}`);
