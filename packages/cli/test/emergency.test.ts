@@ -79,9 +79,9 @@ test.each([
   [1, 1, "tar ended with 1 "],
 ])("a copy of %d KiB whose tar ends with %d is refused and removed", async (size, code, message) => {
   const folder = mkdtempSync(join(tmpdir(), "copy-"));
-  const pipe = async (_pod, _command, { output }) => {
+  const pipe = async (_pod, [program], { output }) => {
     output.write(`${size}\t/data\n`);
-    return { code, stderr: "" };
+    return { code: program === "tar" ? code : 0, stderr: "" };
   };
   const spec = {
     volumes: [{ name: "v", persistentVolumeClaim: { claimName: "c" } }],

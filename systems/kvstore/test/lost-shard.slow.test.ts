@@ -2,9 +2,9 @@
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
 import { backup } from "../src/backup/backup.ts";
+import { adoptLostSlots } from "../src/backup/lost-slots.ts";
 import { restore } from "../src/backup/restore.ts";
 import { RestoreProgress } from "../src/backup/restore-progress.ts";
-import { adoptLostSlots } from "../src/backup/shards/lost-slots.ts";
 import { callOnce, formatReply } from "../src/client/client.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { callOn, ShardedStore, shardsOf } from "./support/shards.ts";

@@ -28,13 +28,17 @@ it.each([
 });
 
 function cluster({ inSync = [FIRST, SECOND], ready = [FIRST, SECOND], pruned = "" }) {
-  const status = { conditions: [{ type: "Ready", status: "True" }], containerStatuses: [{ state: { running: {} } }] };
+  const status = {
+    conditions: [{ type: "Ready", status: "True" }],
+    containerStatuses: [{ name: "mojave-sequencer", state: { running: {} } }],
+  };
+  const spec = { containers: [{ name: "mojave-sequencer" }] };
   const names = { pods: ready, persistentvolumeclaims: [`sequencer-datadir-${FIRST}`, "signer-key-mojave-signer-0"] };
   const annotations = {
     "coracle.dev/in-sync": JSON.stringify({ dataId: "id", epoch: 1, version: 1, members: inSync }),
   };
   const kube = {
-    list: async ({ plural }) => ({ items: names[plural].map((name) => ({ metadata: { name }, status })) }),
+    list: async ({ plural }) => ({ items: names[plural].map((name) => ({ metadata: { name }, spec, status })) }),
     get: async () => ({ metadata: { annotations } }),
   };
   const pipe = async ({ name }, _, { output }) => {

@@ -50,7 +50,9 @@ it("no backup is left if no sequencer's copy can be restored", async () => {
 
 it("a leader that Bitcoin has stopped gives a safety copy, but no ordinary backup", async () => {
   const cluster = (role: string) => {
-    const items = [{ metadata: { name: "a" }, status: { containerStatuses: [{ state: { running: {} } }] } }];
+    const name = "mojave-sequencer";
+    const status = { containerStatuses: [{ name, state: { running: {} } }] };
+    const items = [{ metadata: { name: "a" }, spec: { containers: [{ name }] }, status }];
     const pipe = async (_, [program], { output }) => {
       output.write(program === "node" ? JSON.stringify({ role, height: 2 }) : backup);
       return { code: 0, stderr: "" };

@@ -87,7 +87,10 @@ export class ClaimWorld {
     const { id, bytes } = withoutSignatures(planned);
     if ("refusal" in (await service.signPayout(feeRate, id))) return false;
     const asked = this.#bidOf(node) ?? targetRate({ ...node.policy, ...this.blocks });
-    assert(feeRate <= Math.min(MAX_FEE_RATE, asked + 2.001 + 1e-9), `a stranger got ${feeRate} where ${asked} would do`);
+    assert(
+      feeRate <= Math.min(MAX_FEE_RATE, asked + 2.001 + 1e-9),
+      `a stranger got ${feeRate} where ${asked} would do`,
+    );
     assert(feeRate >= (this.blocks.blockRates[0] ?? 0) / 2, `a stranger got ${feeRate}, far below the full blocks`);
     const sent = this.#parse(bytes);
     this.#kept.push(sent);

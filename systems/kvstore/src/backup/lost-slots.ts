@@ -1,13 +1,13 @@
 /** Gives the slots that no shard owns to a shard that has none. It is a restore without keys, and so replaces none. */
-import type { Target } from "../../client/client.ts";
-import { KvStoreError, unchangedRefusal } from "../../errors.ts";
-import { backup } from "../backup.ts";
-import { checkBackup } from "../backup-file.ts";
-import { sendContent } from "../content.ts";
-import { type PausedShard, replaceInShards, withMovesPaused } from "../restore-shards.ts";
-import { backupSource, type RestoreSource } from "../restore-source.ts";
-import { onceAvailable, type WaitOptions } from "../restore-wait.ts";
-import type { Send } from "../upload.ts";
+import type { Target } from "../client/client.ts";
+import { KvStoreError, unchangedRefusal } from "../errors.ts";
+import { backup } from "./backup.ts";
+import { checkBackup } from "./backup-file.ts";
+import { sendContent } from "./content.ts";
+import { type PausedShard, replaceInShards, withMovesPaused } from "./restore-shards.ts";
+import { backupSource, type RestoreSource } from "./restore-source.ts";
+import { onceAvailable, type WaitOptions } from "./restore-wait.ts";
+import type { Send } from "./upload.ts";
 
 interface AdoptOptions extends WaitOptions {
   readonly target: Target;
