@@ -30,7 +30,7 @@ function clusterThat(accepts: (count: number) => boolean | undefined) {
   for (const name of ["mezo-node-0", "mezo-node-1"]) objects.set(`statefulsets/${name}`, setOf(name));
   objects.set(`configmaps/${GENESIS.map}`, mapOf(GENESIS, JSON.stringify(genesisOf(2))));
   objects.set(`configmaps/${SETTINGS.map}`, mapOf(SETTINGS, 'chain-id = "mezo_31611-1"\n'));
-  const status = { containerStatuses: [{ state: { running: {} } }] };
+  const status = { containerStatuses: [{ name: "mezo-node", state: { running: {} } }] };
   /** A validator is ready after it was looked at a few times. */
   const looks = new Map();
   const isReady = (name) => looks.get(name) > 2;

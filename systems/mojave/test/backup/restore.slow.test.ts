@@ -52,7 +52,7 @@ function cluster(isSlow = true) {
         spec: template.spec,
         status: {
           conditions: [{ type: "Ready", status: world.checks && metadata.name === NODES ? "False" : "True" }],
-          containerStatuses: [{ state: { running: {} } }],
+          containerStatuses: template.spec.containers.map(({ name }) => ({ name, state: { running: {} } })),
         },
       })),
     );
@@ -91,7 +91,9 @@ function cluster(isSlow = true) {
       throw new KubeError("not-found", "there is none");
     },
     create: async ({ plural }, object) => {
-      const status = { containerStatuses: [{ state: { running: {} } }] };
+      const status = {
+        containerStatuses: object.spec?.containers?.map(({ name }) => ({ name, state: { running: {} } })),
+      };
       objects.set(`${plural}/${object.metadata.name}`, { ...object, status });
     },
     patch: async ({ plural }, name, { metadata, spec, data }) => {
@@ -269,8 +271,9 @@ describe("during a restore, the setting CUSTODY (the bridge's multisig)", () => 
 
   it("is compared with the keys of the running signers", async () => {
     const keys = { intact: b.slice(2), emptied: a.slice(2) };
-    const status = { containerStatuses: [{ state: { running: {} } }] };
-    const items = Object.keys(keys).map((name) => ({ metadata: { name }, status }));
+    const status = { containerStatuses: [{ name: "mojave-signer", state: { running: {} } }] };
+    const spec = { containers: [{ name: "mojave-signer" }] };
+    const items = Object.keys(keys).map((name) => ({ metadata: { name }, spec, status }));
     const kube = { get: async () => ({ data: { CUSTODY: ours } }), list: async () => ({ items }) };
     const pipe = async ({ name }, _, { output }) => {
       output.write(`${keys[name]}\n`);
