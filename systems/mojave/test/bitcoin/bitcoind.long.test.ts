@@ -1,6 +1,5 @@
 /** A sequencer beside the real node that BITCOIND names. `production.long` has the whole bridge beside it. */
 import { execFile } from "node:child_process";
-import { join } from "node:path";
 import { promisify } from "node:util";
 import { hasBitcoind, ownProgram } from "@coracle/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -13,7 +12,6 @@ import { settle } from "../support/settlement.ts";
 import { tempDir } from "../support/temporary.ts";
 
 const SOON = { timeout: 90_000, interval: 250 };
-const dir = tempDir();
 
 async function start(...flags: string[]) {
   const node = await startRealBitcoin(flags);
@@ -21,8 +19,8 @@ async function start(...flags: string[]) {
   return node;
 }
 
-function startSequencer(name: string, { address }, given) {
-  const env = { HEALTH_PORT: "0", ETHREX_DATADIR: join(dir, name), BITCOIN_URL: address.url, ...given };
+function startSequencer({ address }, given) {
+  const env = { HEALTH_PORT: "0", ETHREX_DATADIR: tempDir(onTestFinished), BITCOIN_URL: address.url, ...given };
   startProgram(
     "sequencer",
     ["--http.port", 0, "--p2p.port", 0, "--replication.port", 0, "--batch_time", 3_600_000],
@@ -42,7 +40,7 @@ describe.runIf(hasBitcoind())("beside a real bitcoind", { timeout: 240_000 }, ()
     await node.ask("pruneblockchain", 500);
     const gone = { height: 7, hash: await node.bitcoin.hashAt(7) };
     await expect(node.bitcoin.block(gone)).rejects.toThrow("no longer has block 7");
-    const { ask, health } = startSequencer("pruned", node, {
+    const { ask, health } = startSequencer(node, {
       ...node.loginOf("sequencer"),
       BRIDGE_START_HEIGHT: "790",
     });
@@ -55,7 +53,7 @@ describe.runIf(hasBitcoind())("beside a real bitcoind", { timeout: 240_000 }, ()
   it("the committer gets its coins from a wallet without a fallback fee", async () => {
     const node = await start();
     await node.createWallet();
-    const { ask, health } = startSequencer("funded", node, { BITCOIN_COOKIE_FILE: node.settings["bitcoin.cookie"] });
+    const { ask, health } = startSequencer(node, { BITCOIN_COOKIE_FILE: node.settings["bitcoin.cookie"] });
     await expect.poll(() => node.ask("getrawmempool"), SOON).toHaveLength(1);
     await node.mine(6);
     await expect.poll(() => ask("settlement"), SOON).toMatchObject({ balanceBtc: 1 });
