@@ -3,15 +3,27 @@ import { formatBytes } from "./units.ts";
 
 const REPORT_INTERVAL_MS = 2000;
 
-/** Returns a function that adds up bytes, and reports their sum every two seconds. */
-export function countBytes(report: (sum: string) => void): (sizeBytes: number) => void {
+/** Returns a function that gives the milliseconds since this call whenever a report is due, and otherwise undefined. */
+export function reportTimer(): () => number | undefined {
+  const beganAtMs = performance.now();
+  let reportedAtMs = beganAtMs;
+  return () => {
+    const nowMs = performance.now();
+    if (nowMs - reportedAtMs < REPORT_INTERVAL_MS) return undefined;
+    reportedAtMs = nowMs;
+    return nowMs - beganAtMs;
+  };
+}
+
+/** Returns a function that adds up bytes, and reports every two seconds their sum, or their share of `total` and a rate. */
+export function countBytes(report: (text: string) => void, total?: number): (sizeBytes: number) => void {
+  const elapsedIfDue = reportTimer();
   let sumBytes = 0;
-  let reportedAtMs = performance.now();
   return (sizeBytes) => {
     sumBytes += sizeBytes;
-    if (performance.now() - reportedAtMs < REPORT_INTERVAL_MS) return;
-    reportedAtMs = performance.now();
-    report(formatBytes(sumBytes));
+    const elapsedMs = elapsedIfDue();
+    if (elapsedMs === undefined) return;
+    report(total === undefined ? formatBytes(sumBytes) : describeShare({ total }, sumBytes, elapsedMs));
   };
 }
 
@@ -33,6 +45,18 @@ export interface StepSize {
   readonly unit?: string | undefined;
   /** What an earlier attempt has done. It counts towards the share, but not towards the rate. */
   readonly done?: number | undefined;
+}
+
+/** Such as `37 % of 56.6 MiB, 12.3 MiB/s`. */
+export function describeShare(
+  { total, unit, done: doneBefore = 0 }: StepSize,
+  done: number,
+  elapsedMs: number,
+): string {
+  const format = (amount: number): string => (unit ? `${amount} ${unit}` : formatBytes(amount));
+  const percent = done >= total ? 100 : Math.floor((100 * done) / total);
+  const rate = Math.round((1000 * Math.max(0, done - doneBefore)) / Math.max(1, elapsedMs));
+  return `${percent} % of ${format(total)}, ${format(rate)}/s`;
 }
 
 /** Follows the steps of one command. */
@@ -76,7 +100,9 @@ export class Progress {
     const number = this.#steps.indexOf(this.#step) + 1;
     const hasNumber = number > 0 && this.#steps.length > 1;
     const title = hasNumber ? `step ${number} of ${this.#steps.length}, ${this.#step}` : this.#step;
-    return this.#size ? `${title}: ${this.#share(this.#size)}` : title;
+    return this.#size
+      ? `${title}: ${describeShare(this.#size, this.#done, performance.now() - this.#beganAtMs)}`
+      : title;
   }
 
   /** Reports the line every two seconds, until `work` has ended. */
@@ -87,13 +113,5 @@ export class Progress {
     } finally {
       clearInterval(timer);
     }
-  }
-
-  #share({ total, unit, done: doneBefore = 0 }: StepSize): string {
-    const format = (amount: number): string => (unit ? `${amount} ${unit}` : formatBytes(amount));
-    const percent = this.#done >= total ? 100 : Math.floor((100 * this.#done) / total);
-    const elapsedMs = Math.max(1, performance.now() - this.#beganAtMs);
-    const rate = Math.round((1000 * Math.max(0, this.#done - doneBefore)) / elapsedMs);
-    return `${percent} % of ${format(total)}, ${format(rate)}/s`;
   }
 }

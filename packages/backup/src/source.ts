@@ -83,6 +83,8 @@ export interface ChainMember {
 export interface BaseTools {
   /** A backup ends after an hour without progress. Written bytes count by themselves. */
   onProgress(): void;
+  /** Says about how many bytes all files will have, before the first is written. Progress then shows a share and a rate. */
+  onSize?(sizeBytes: number): void;
   /** Uploads the old blocks that the archive lacks, and has the member copy the rest. Write its files afterwards. */
   copyChain(member: ChainMember): Promise<BaseFacts>;
 }

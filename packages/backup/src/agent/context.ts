@@ -16,6 +16,8 @@ export interface ArchiveContext {
   /** Smaller sizes, with which a simulation reaches every case in a short time. */
   readonly limits?: Partial<RangeLimits> & { readonly segmentsPerMerge?: number };
   onUploaded(sizeBytes: number): void;
+  /** See `BaseTools.onSize`. */
+  onBaseSize?(sizeBytes: number): void;
 }
 
 export interface ShardContext extends ArchiveContext {

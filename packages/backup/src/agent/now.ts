@@ -96,14 +96,17 @@ async function withMembers<T>(
   await using scratch = await openScratch(options);
   await using source = await system.connect(scratch);
   const { signal, log } = scratch;
-  const onUploaded = countBytes((sum) => log(`Uploading: ${sum} so far.`));
+  let count = countBytes((sum) => log(`Uploading: ${sum} so far.`));
   const context = {
     system: system.name,
     location,
     source,
     destination: retrying(destination, log),
     recipients,
-    onUploaded,
+    onUploaded: (sizeBytes: number) => count(sizeBytes),
+    onBaseSize(sizeBytes: number) {
+      count = countBytes((share) => log(`Uploading: ${share}.`), sizeBytes);
+    },
     runtime: systemRuntime,
     signal,
     log,

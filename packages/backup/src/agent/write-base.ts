@@ -54,7 +54,8 @@ async function writeFiles(context: ShardContext, folder: string, { origin, previ
       chain = await writeChain({ ...context, signal }, member, previous, extend);
       return chain.facts;
     };
-    return source.takeBase(shard, write, signal, previous, { onProgress: extend, copyChain });
+    const onSize = (sizeBytes: number) => context.onBaseSize?.(sizeBytes);
+    return source.takeBase(shard, write, signal, previous, { onProgress: extend, onSize, copyChain });
   };
   try {
     const facts = origin ?? (await within(context, STALL_MS, take));

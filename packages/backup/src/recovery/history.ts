@@ -7,9 +7,9 @@ import { BackupError, isBackupError } from "../errors.ts";
 import { baseFolder } from "../format/names.ts";
 import { damaged, wrongChecksum } from "../format/objects.ts";
 import type { BaseFile } from "../format/records.ts";
-import { countBytes } from "../progress.ts";
+import { countBytes, describeShare, reportTimer } from "../progress.ts";
 import type { LogEntry, ShardHistory } from "../source.ts";
-import { formatBytes, formatTime } from "../units.ts";
+import { formatTime } from "../units.ts";
 import { type LogBounds, type LogSize, measureLog, type ReadAccess, readLog } from "./read-log.ts";
 import { readRanges } from "./read-ranges.ts";
 
@@ -31,8 +31,13 @@ export class HistoryReader {
   /** The history ends before the first entry that is later than `end`. So it is a prefix even if times step back. */
   constructor(access: HistoryAccess, route: Route, end: { readonly timeMs: number } | { readonly lastIndex: number }) {
     const { shard, facts, files, blocks } = route.base;
-    const total = formatBytes(sizeOf(route.base));
-    const count = countBytes((sum) => access.log(`Shard ${shard}: read ${sum} of the base backup's ${total}.`));
+    const report = (share: string) => access.log(`Shard ${shard}: reading the base backup: ${share}.`);
+    // The rate counts from the first byte, since other shards may be read before this one.
+    let countFromFirst: ((sizeBytes: number) => void) | undefined;
+    const count = (sizeBytes: number): void => {
+      countFromFirst ??= countBytes(report, sizeOf(route.base));
+      countFromFirst(sizeBytes);
+    };
     this.route = route;
     this.#access = access;
     this.#bounds = { afterIndex: facts.position.index, lastIndex: Infinity, timeMs: Infinity, ...end };
@@ -100,12 +105,10 @@ export class HistoryReader {
 
   /** Like `history.entries`, for a reader that has those up to `afterIndex`. */
   async *entriesAfter(afterIndex: number): AsyncGenerator<readonly LogEntry[]> {
-    const { shard, facts } = this.route.base;
+    const { facts } = this.route.base;
     const { timeMs, lastIndex } = this.#bounds;
     let last = { index: afterIndex, timeMs: facts.timeMs };
-    const count = countBytes((sum) =>
-      this.#access.log(`Shard ${shard}: replayed ${sum} of the log so far, up to ${formatTime(last.timeMs)}.`),
-    );
+    const report = this.#logReporter(afterIndex);
     // At its own time the base is the answer: the log after it may be damaged, or have entries that the members had lost
     // by then. Only a log that ends in that very millisecond is at least as new.
     const isBaseEnough = timeMs === facts.timeMs && timeMs !== this.route.branch?.tip.untilMs;
@@ -114,10 +117,25 @@ export class HistoryReader {
       const entries = cut < 0 ? batch : batch.slice(0, cut);
       last = entries.at(-1) ?? last;
       if (entries.length > 0) yield entries;
-      count(entries.reduce((sum, { data }) => sum + data.length, 0));
+      await report(last);
       if (cut >= 0) break;
     }
     this.#endIndex = last.index;
+  }
+
+  /** Measuring lists all segments, so it waits until the first report is due. */
+  #logReporter(afterIndex: number): (last: Pick<LogEntry, "index" | "timeMs">) => Promise<void> {
+    const { shard, facts } = this.route.base;
+    const elapsedIfDue = reportTimer();
+    let total: number | undefined;
+    return async ({ index, timeMs }) => {
+      const elapsedMs = elapsedIfDue();
+      if (elapsedMs === undefined) return;
+      total ??= (await this.measureLog()).entries;
+      const size = { total, unit: "entries", done: afterIndex - facts.position.index };
+      const share = describeShare(size, index - facts.position.index, elapsedMs);
+      this.#access.log(`Shard ${shard}: replaying the log: ${share}, up to ${formatTime(timeMs)}.`);
+    };
   }
 
   async *#entriesBeyond(): AsyncGenerator<readonly LogEntry[]> {

@@ -1,6 +1,6 @@
 /** A running kvstore, as the backup agent sees it: base backups come from replicas, and the log from primaries. */
 import { BackupError, DivergedError, isBackupError, isDiverged } from "@coracle/backup";
-import type { BackupSource, BaseFacts, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
+import type { BackupSource, BaseFacts, BaseTools, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
 import { positionIn } from "../backup/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
@@ -102,7 +102,13 @@ export class KvSource implements BackupSource {
       );
   }
 
-  async takeBase(shard: number, write: WriteFile, signal: AbortSignal): Promise<BaseFacts> {
+  async takeBase(
+    shard: number,
+    write: WriteFile,
+    signal: AbortSignal,
+    _previous?: BaseFacts,
+    tools?: BaseTools,
+  ): Promise<BaseFacts> {
     const { endpoint, report } = await this.#chooseMember(shard, signal);
     await using client = await Client.open(this.#members.targetOf(endpoint, BASE_TIMEOUT_MS));
     const close = (): void => void client[Symbol.asyncDispose]();
@@ -114,6 +120,7 @@ export class KvSource implements BackupSource {
       const position = positionIn(await client.call("ARCHIVE", isPages ? "PAGES" : "BASE"));
       const lastTimeMs = await this.#lastTimeAt(shard, position, signal);
       const content = new ContentDigest(report.slots);
+      if (report.usedBytes) tools?.onSize?.(report.usedBytes);
       if (isPages) await write(PAGES_FILE, content.checkPages(position, chunksFrom(client)));
       else await write(BASE_FILE, content.check(chunksFrom(client)));
       const { digest, keys, storeTimeMs } = content;

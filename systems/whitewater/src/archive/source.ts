@@ -1,11 +1,19 @@
 /** A running cluster, as the backup agent reads it; see `http/log-routes.ts`. */
 import { randomUUID } from "node:crypto";
 import { createReadStream, createWriteStream } from "node:fs";
-import { rm } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { BackupError, DivergedError } from "@coracle/backup";
-import type { BackupSource, BaseFacts, Chunks, LogBatch, Position, SourceMember } from "@coracle/backup/archive";
+import type {
+  BackupSource,
+  BaseFacts,
+  BaseTools,
+  Chunks,
+  LogBatch,
+  Position,
+  SourceMember,
+} from "@coracle/backup/archive";
 import type { MemberState } from "@coracle/backup/member";
 import { open, readResponse, requestJson, sendRequest, type Target } from "../cli/client.ts";
 import { responseError } from "../cli/http-response.ts";
@@ -46,6 +54,8 @@ export class ClusterSource implements BackupSource {
     _shard: number,
     write: (name: string, content: Chunks) => Promise<void>,
     signal: AbortSignal,
+    _previous?: BaseFacts,
+    tools?: BaseTools,
   ): Promise<BaseFacts> {
     const clusterId = await this.#cluster(signal);
     const file = join(this.#scratch, `base-${randomUUID()}`);
@@ -53,6 +63,7 @@ export class ClusterSource implements BackupSource {
       const { end, timeMs } = await this.#download(file, signal);
       const position = positionIn(clusterId, end);
       const digest = await digestSnapshot(chunksOf(file, signal));
+      tools?.onSize?.((await stat(file)).size);
       await write(BASE_FILE, chunksOf(file, signal));
       return { position, timeMs, digest, summary: storeText(end), isEmpty: end.revision === FIRST_REVISION };
     } finally {

@@ -8,6 +8,7 @@ import type { SlotRanges } from "../../shards/slot.ts";
 import type { Endpoint } from "../../shards/topology.ts";
 import type { Shards } from "../../shards/types.ts";
 import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "../../store/bytes.ts";
+import { usedBytesOf } from "../../store/pages.ts";
 import { canReadNow, checkIntact, checkPrimary, failureReply } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";
 import type { Args } from "../command.ts";
@@ -35,6 +36,8 @@ export interface MemberReport {
   readonly mayHaveLostData: boolean;
   /** Whether it knows ARCHIVE PAGES. Absent before 0.4.0. */
   readonly servesPages?: boolean;
+  /** About what a page copy takes. Absent before 0.4.0. */
+  readonly usedBytes?: number;
   /** The shards that have slots or may get some. */
   readonly shards: readonly number[];
   /** The members of all shards. Kubernetes tells a member of a new address long before DNS caches expire. */
@@ -57,6 +60,7 @@ function reportOf(backend: Backend): MemberReport {
     slots: record && ownSlots(record),
     mayHaveLostData: shards !== undefined && !hasHadSlots && shards.progress().slotsUnavailable > 0,
     servesPages: store.baseBackup !== undefined,
+    usedBytes: usedBytesOf(store.use) + store.use.pendingBytes,
     shards: shards ? shardsInUse(shards) : [0],
     members: (topology?.groups() ?? []).flatMap(({ shard, members }) =>
       members.map(({ client }) => ({ ...client, shard })),
