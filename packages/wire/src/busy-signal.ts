@@ -3,11 +3,10 @@
  *
  * The main thread writes the time of its next tick to shared memory. A worker thread (`busy-thread.ts`) sleeps until
  * then, and signals the peers only if that tick is late. It connects like any peer, to the same port and with the same
- * authentication, so whatever stops or cuts off the process silences it too. An idle process sends nothing.
+ * authentication, so whatever stops or cuts off the process silences it too. An idle process sends only pings.
  */
 
 import { Worker } from "node:worker_threads";
-import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { compiledUrl } from "@coracle/base/threads";
 import { WireError } from "./errors.ts";
 import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
@@ -15,8 +14,6 @@ import type { WireBusy, WireOptions, WirePeer } from "./options.ts";
 const THREAD = compiledUrl("./busy-thread.js", import.meta.url);
 /** Secrets come from a function, which another thread can't call. So changes are posted to it this often. */
 const REFRESH_MS = 2000;
-/** A process that waits for a core this share of the time may be starved by the next burst of work. */
-const AT_RISK_SHARE = 0.1;
 
 /** The thread's own id is the endpoint's with this at its end. No pod's name has a slash. */
 export const BUSY_SUFFIX = "/busy";
@@ -37,10 +34,11 @@ export interface BusyThreadUpdate {
   readonly secrets: readonly string[];
   readonly isRequired: boolean;
   /**
-   * Those to connect to before a tick is late: a starved process may be replaced before its handshakes are done. Peers
-   * that are down are left out, since it can't afford to dial them all the time.
+   * Those to connect to before a tick is late. With little CPU time, the first burst of work would get a process
+   * replaced before its handshakes are done, and nothing shows that while it is idle. Peers that are down are left out,
+   * since it can't afford to dial them all the time.
    */
-  readonly keptPeers?: readonly WirePeer[] | undefined;
+  readonly keptPeers: readonly WirePeer[];
 }
 
 export class BusySignal {
@@ -93,8 +91,7 @@ export class BusySignal {
     this.#refreshedAt = sharedNow();
     const proof = this.#proof();
     if (!this.#worker || !proof) return;
-    const isAtRisk = Math.max(cpuPressure.recent, cpuPressure.sustained) >= AT_RISK_SHARE;
-    const keptPeers = isAtRisk ? this.#peers.filter(({ id }) => this.#isConnected(id)) : undefined;
+    const keptPeers = this.#peers.filter(({ id }) => this.#isConnected(id));
     const update: BusyThreadUpdate = { peers: this.#peers, ...proof, keptPeers };
     const text = JSON.stringify(update);
     if (text !== this.#lastPostedJson) this.#worker.postMessage(update);
@@ -102,7 +99,7 @@ export class BusySignal {
   }
 
   /** Undefined if the secrets can't be read now. The thread then keeps those that it has. */
-  #proof(): Omit<BusyThreadUpdate, "peers"> | undefined {
+  #proof(): Pick<BusyThreadUpdate, "secrets" | "isRequired"> | undefined {
     const { proof } = this.#options;
     if (!proof || "sign" in proof) return { secrets: [], isRequired: false };
     try {

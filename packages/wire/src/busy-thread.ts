@@ -5,13 +5,10 @@ import { BUSY_SUFFIX, type BusyThreadData, type BusyThreadUpdate, sharedNow } fr
 import { createEndpoint } from "./endpoint.ts";
 import type { WireConnectModule, WireOptions, WirePeer } from "./options.ts";
 
-/** Connections stay open for this long after the last signal, because long work often comes in series. */
-const LINGER_MS = 5000;
 const NOTHING = new Uint8Array(0);
 
 const { protocol, cluster, id, tls, busy, hasProof, dueAt } = workerData as BusyThreadData;
-let config: BusyThreadUpdate = { peers: [], secrets: [], isRequired: true };
-let neededAt = Number.NEGATIVE_INFINITY;
+let config: BusyThreadUpdate = { peers: [], keptPeers: [], secrets: [], isRequired: true };
 
 const endpoint = createEndpoint({
   protocol,
@@ -47,17 +44,15 @@ function signal(peer: string): void {
 
 function check(): void {
   if (isBusy()) {
-    neededAt = performance.now();
     endpoint.setPeers(config.peers);
     for (const peer of config.peers) signal(peer.id);
-  } else if (config.keptPeers) endpoint.setPeers(config.keptPeers);
-  else if (performance.now() - neededAt > LINGER_MS) endpoint.setPeers([]);
+  } else endpoint.setPeers(config.keptPeers);
   const untilLateMs = busy.everyMs - lateMs();
   setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
 parentPort?.on("message", (update: BusyThreadUpdate) => {
   config = update;
-  if (config.keptPeers && !isBusy()) endpoint.setPeers(config.keptPeers);
+  if (!isBusy()) endpoint.setPeers(config.keptPeers);
 });
 check();

@@ -297,6 +297,7 @@ class Endpoint implements WireEndpoint {
     else {
       this.#connections.delete(peer);
       this.#busyAt.delete(peer);
+      this.#busySignal?.update();
       this.#options.handlers.down?.(peer, reason);
     }
   }

@@ -1,5 +1,6 @@
 /** A peer whose event loop is blocked. It runs in a thread, which blocks until the test lets it go on. */
 import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, it } from "vitest";
 import { createEndpoint, type WireOptions } from "../src/index.ts";
@@ -14,14 +15,7 @@ import(wire).then(({ createEndpoint }) => {
   endpoint.expectTurn(600_000);
   const peers = [{ id: "b", host: "127.0.0.1", port }];
   endpoint.setPeers(peers);
-  parentPort.on("message", async (next) => {
-    if (next === "starve") {
-      const { cpuPressure } = await import(new URL("../../base/dist/cpu-pressure.js", wire));
-      for (const ms of [0, 5000]) cpuPressure.record(ms, ms / 5);
-      // Only a refusal shows the other side that the thread connects.
-      secret = "wrong";
-      return endpoint.setPeers(peers);
-    }
+  parentPort.on("message", (next) => {
     if (next === "miss a turn") return endpoint.expectTurn(10);
     secret = next;
     endpoint.setPeers(peers);
@@ -54,13 +48,23 @@ async function pair(limits: WireOptions["limits"] = {}) {
     },
   });
   await b.start();
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket);
+    b.accept(socket);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
   const gate = new Int32Array(new SharedArrayBuffer(4));
   const wire = new URL("../dist/index.js", import.meta.url).href;
   const options = { ...COMMON, id: "a", listen: false, limits };
-  const a = new Worker(PEER, { eval: true, workerData: { wire, options, port: b.port, gate } });
+  const a = new Worker(PEER, {
+    eval: true,
+    workerData: { wire, options, port: (server.address() as AddressInfo).port, gate },
+  });
   stops.push(
     () => a.terminate(),
     () => b.stop(),
+    () => once(server.close(), "close"),
   );
   await once(a, "message");
   const goOn = () => {
@@ -71,10 +75,15 @@ async function pair(limits: WireOptions["limits"] = {}) {
   return {
     seen,
     secrets,
+    sockets,
     missTurn,
-    starve: () => a.postMessage("starve"),
     block: (secret = "old") => a.postMessage(secret),
     goOn,
+    /** Makes the thread prove itself again. */
+    async cutSignal() {
+      await expect.poll(() => sockets.length).toBeGreaterThan(1);
+      sockets[1]?.destroy();
+    },
   };
 }
 
@@ -94,23 +103,26 @@ it("a peer with a blocked event loop signals that it is busy, and outlasts the i
 });
 
 it("a peer with a blocked event loop reports that it is alive with the new secret after a rotation", async () => {
-  const { seen, secrets, block } = await pair();
+  const { seen, secrets, block, cutSignal } = await pair();
   secrets.splice(0, 1, "new");
+  await cutSignal();
   block("new");
   await expect.poll(() => seen).toContain("busy a");
 });
 
 it("a busy signal with a wrong secret is refused", async () => {
-  const { seen, block } = await pair();
-  block("wrong");
+  const { seen, secrets, missTurn, cutSignal } = await pair();
+  secrets.splice(0, 1, "new");
+  await cutSignal();
+  missTurn();
   await expect.poll(() => seen).toContain("refused");
   expect(seen).not.toContain("busy a");
 });
 
-it("a peer that often waits for a core connects for its signals before any turn is late", async () => {
-  const { seen, starve } = await pair();
-  starve();
-  await expect.poll(() => seen).toContain("refused");
+it("an idle peer connects for its signals before any turn is late", async () => {
+  const { seen, sockets } = await pair();
+  await expect.poll(() => sockets).toHaveLength(2);
+  expect(seen).toEqual(["up a"]);
 });
 
 it("the option `busy` needs a module for a custom `connect`", () => {
