@@ -1,22 +1,22 @@
-import type { RecoveryContext } from "@coracle/backup/archive";
+import { countBytes, type RecoveryContext } from "@coracle/backup/archive";
 
-const REPORT_EVERY_MS = 3000;
-const MIB = 1024 * 1024;
+export interface SizedChunks {
+  readonly chunks: AsyncIterable<Uint8Array>;
+  /** For a stream that is still being made, the size of what it is made from. */
+  readonly sizeBytes: number;
+}
 
-/** Passes the chunks on until the recovery is aborted, and tells every few seconds how far the step is. */
+/** Passes the chunks on until the recovery is aborted, and tells every few seconds the step's share and rate. */
 export async function* asStep(
   { log, signal }: RecoveryContext,
   step: string,
-  chunks: AsyncIterable<Uint8Array>,
+  { chunks, sizeBytes }: SizedChunks,
 ): AsyncGenerator<Uint8Array> {
-  let [sizeBytes, reportedAt] = [0, performance.now()];
+  const count = countBytes((share) => log(`${step}: ${share}.`), sizeBytes);
   log(`${step}.`);
   for await (const chunk of chunks) {
     signal.throwIfAborted();
     yield chunk;
-    sizeBytes += chunk.length;
-    if (performance.now() - reportedAt < REPORT_EVERY_MS) continue;
-    reportedAt = performance.now();
-    log(`${step}: ${Math.floor(sizeBytes / MIB)} MiB so far.`);
+    count(chunk.length);
   }
 }

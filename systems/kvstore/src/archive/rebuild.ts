@@ -1,6 +1,6 @@
 /** Turns base backups and the archived log into an ordinary backup file. One shard's store is open at a time. */
 import { randomUUID } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, statSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { BackupError } from "@coracle/backup";
@@ -11,11 +11,12 @@ import { keysIn } from "../backup/snapshot-keys.ts";
 import { countSlots, SLOTS, type SlotRanges, slotOf, slotTable, without } from "../shards/slot.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
+import { usedBytesOf } from "../store/pages.ts";
 import { encodeInPieces } from "../store/snapshot.ts";
 import type { Store } from "../store/store.ts";
 import { isExpired } from "../store/value.ts";
 import { describeKeys } from "./content.ts";
-import { asStep } from "./progress.ts";
+import { asStep, type SizedChunks } from "./progress.ts";
 import { applyEntry, replay, withScratchStore } from "./replay.ts";
 import {
   type AwaitedSource,
@@ -51,7 +52,7 @@ export async function rebuild(
   if (isUnsharded)
     return withScratchStore(dirOf(context, 0), async (store) => {
       const { at, chunks } = await store.backup();
-      return writeBackup(context, target, at, chunks);
+      return writeBackup(context, target, at, { chunks, sizeBytes: usedBytesOf(store.use) });
     });
   const sources = chooseSources(shards);
   const copies: SlotsCopy[] = [];
@@ -60,7 +61,11 @@ export async function rebuild(
     copies.push(...(await copyShard(context, history, own, target.timeMs)));
   }
   const slots = slotsOfBackup(copies, target);
-  return writeBackup(context, target, (copies[0] as SlotsCopy).header, mergeCopies(copies, slots));
+  const sizeBytes = copies.reduce((sum, { file }) => sum + statSync(file).size, 0);
+  return writeBackup(context, target, (copies[0] as SlotsCopy).header, {
+    chunks: mergeCopies(copies, slots),
+    sizeBytes,
+  });
 }
 
 /** Undefined if the copies have all slots. Only one shard's restore can do with fewer, and it checks which it needs. */
@@ -144,7 +149,8 @@ async function copySlots(context: RecoveryContext, store: Store, shard: number, 
   const wanted = slotTable(slots);
   const content = async function* (): AsyncGenerator<BackupRows> {
     const { chunks } = await store.snapshot();
-    for await (const part of keysIn(asStep(context, `Shard ${shard}: collecting its keys`, chunks)))
+    const all = { chunks, sizeBytes: usedBytesOf(store.use) };
+    for await (const part of keysIn(asStep(context, `Shard ${shard}: collecting its keys`, all)))
       if ("parts" in part) yield part;
       else if ("rows" in part && part.database === 0)
         yield { rows: part.rows.filter(({ key }) => wanted[slotOf(key)] === 1) };
@@ -158,13 +164,14 @@ async function writeBackup(
   context: RecoveryContext,
   { folder, timeMs }: RebuildTarget,
   { epoch, index }: { readonly epoch: number; readonly index: number },
-  chunks: AsyncIterable<Uint8Array>,
+  content: SizedChunks,
 ): Promise<string> {
   const file = join(folder, backupName("kvstore", new Date(timeMs), String(epoch), String(index)));
-  await writeFile(file, asStep(context, "Writing the backup file", chunks), { mode: 0o600, flush: true });
+  await writeFile(file, asStep(context, "Writing the backup file", content), { mode: 0o600, flush: true });
   const nowMs = Date.now();
   let [keys, expired] = [0, 0];
-  for await (const part of keysIn(asStep(context, "Checking the backup file", createReadStream(file)))) {
+  const written = { chunks: createReadStream(file), sizeBytes: statSync(file).size };
+  for await (const part of keysIn(asStep(context, "Checking the backup file", written))) {
     const live = "rows" in part ? part.rows.filter(({ stored }) => !isExpired(stored, timeMs)) : [];
     keys += live.length;
     expired += live.filter(({ stored }) => isExpired(stored, nowMs)).length;
