@@ -159,15 +159,17 @@ export class Bridge {
     // Otherwise the bridge would start reading before the signers, and might disagree on the oldest coin.
     if (vaults && (startHeight ?? 0) > (await this.#confirmed.tip()).height + 1)
       throw new MojaveError("refused", `The bridge begins once Bitcoin has confirmed the blocks below ${startHeight}.`);
+    // The start is stored for good, so a setting that is too low could not be corrected afterwards.
+    if (!vaults && startHeight !== undefined) {
+      const { pruneHeight = 0 } = await this.#confirmed.tip();
+      if (startHeight < pruneHeight) throw prunedStart(pruneHeight);
+    }
     try {
       return startHeight ?? (await heightAt(this.#confirmed, rollup.oldestTime() - START_MARGIN_SECONDS));
     } catch (cause) {
       if (!isPruned(cause)) throw cause;
-      throw new MojaveError(
-        "config",
-        "The Bitcoin node has pruned blocks since the rollup began. Use a node that has them, or set BRIDGE_START_HEIGHT to a height before the first deposit.",
-        { cause },
-      );
+      const { pruneHeight } = await this.#confirmed.tip();
+      throw pruneHeight === undefined ? cause : prunedStart(pruneHeight, { cause });
     }
   }
 
@@ -216,6 +218,13 @@ export class Bridge {
     return true;
   }
 }
+
+const prunedStart = (pruneHeight: number, options?: ErrorOptions): MojaveError =>
+  new MojaveError(
+    "config",
+    `The Bitcoin node has pruned the blocks below ${pruneHeight}, and the bridge would begin among them. Use a node that has them, or set BRIDGE_START_HEIGHT to ${pruneHeight} or more, but before the first deposit.`,
+    options,
+  );
 
 /** Reports a problem if a withdrawal in [`first`, `end`), whose blocks are pruned, was neither paid nor refunded. */
 function reportPrunedWithdrawals(draft: Draft, first: bigint, end: bigint): void {

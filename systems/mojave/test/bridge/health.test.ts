@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect } from "vitest";
+import { prunedError } from "../../src/bitcoin/errors.ts";
 import { undoAbove } from "../../src/bridge/connect-block.ts";
 import { firstNeededHeight, legacyCursorChange } from "../../src/bridge/cursors.ts";
 import { Draft } from "../../src/bridge/draft.ts";
@@ -11,6 +12,7 @@ import { Supervisor } from "../../src/leader/supervisor.ts";
 import { activationPieces, appendActivationPiece } from "../../src/records/activation.ts";
 import { changesAfterMints, mintsDue } from "../../src/records/mints.ts";
 import { recordNames } from "../../src/records/names.ts";
+import { testTerm } from "../support/term.ts";
 import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** Withdrawal 0, after the block that gives its coins back. */
@@ -123,3 +125,28 @@ it("with validation against Bitcoin on, the status names the account to pay when
   for (const piece of activationPieces(activation)) records.write([appendActivationPiece(records, piece)]);
   expect(advice()).toMatch(/undone deposit .* Nodes stop until it is mined again, or covered/);
 });
+
+it.for([
+  ["by default", undefined],
+  ["by its setting", 4],
+])(
+  "a bridge that would begin in pruned blocks %s names the lowest start, and takes it",
+  async ([, height], { fixture }) => {
+    await fixture.stop();
+    const { bitcoin, node } = fixture;
+    node.mine({});
+    bitcoin.time = Number(node.chain.head.timestamp);
+    bitcoin.mine(20);
+    const [tip, block] = [bitcoin.tip.bind(bitcoin), bitcoin.block.bind(bitcoin)];
+    bitcoin.tip = async () => ({ ...(await tip()), pruneHeight: 15 });
+    bitcoin.block = (ref) => (ref.height < 15 ? Promise.reject(prunedError(ref.height, undefined)) : block(ref));
+    const supervisor = new Supervisor([createBridge({ bitcoin, everyMs: 5, startHeight: height })]);
+    fixture.term = testTerm(node.chain, { key: fixture.term.key });
+    fixture.running = supervisor.run(fixture.term);
+    await expect.poll(() => supervisor.failures).toHaveLength(1);
+    const [{ reason }] = supervisor.failures;
+    await fixture.succeed({ startHeight: 15 });
+    await fixture.credited(500_000n);
+    expect(reason).toMatch(/below 15.*BRIDGE_START_HEIGHT/);
+  },
+);
