@@ -146,13 +146,9 @@ const COMMANDS: readonly OperatorCommand[] = [
   {
     name: "bridge",
     help: "shows how coins come from Bitcoin and return there",
-    text: ({
-      address = "no Bitcoin node was reached yet, or health says why the bridge is off",
-      ...rest
-    }: BridgeStatus) =>
+    text: ({ address, ...rest }: BridgeStatus) =>
       [
-        `deposits      ${address}, with the account as 20 bytes after OP_RETURN`,
-        "              or from any wallet, to the address of: mojave-sequencer deposit-address ACCOUNT",
+        ...depositLines(address),
         `withdrawals   withdraw(string address) of ${rest.withdrawals}`,
         `coins         ${rest.satoshis} satoshis on Bitcoin`,
         `waiting       ${pluralize(rest.creditsWaiting, "credit")} for a block, ${pluralize(rest.withdrawalsWaiting, "withdrawal")} for Bitcoin`,
@@ -247,6 +243,14 @@ export function addOperatorCommands(root: Command): void {
 function rulesChangedText({ names, height, isInBlock }: RulesChanged): string {
   const change = `${height === 0 ? "Cancelled" : `Scheduled for block ${height}`}: ${names.join(", ")}`;
   return isInBlock ? change : `${change}. It takes effect with the first block after the pause.`;
+}
+
+function depositLines(address: string | undefined): readonly string[] {
+  if (!address) return ["deposits      no Bitcoin node was reached yet, or health says why the bridge is off"];
+  return [
+    `deposits      ${address}, with the account as 20 bytes after OP_RETURN`,
+    "              or from any wallet, to the address of: mojave-sequencer deposit-address ACCOUNT",
+  ];
 }
 
 function statusText(status: SequencerStatus): string {
