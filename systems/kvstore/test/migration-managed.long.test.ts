@@ -18,13 +18,16 @@ const JOB = `local id = redis.call('incr', 'counter')
   redis.call('xadd', 'events', '*', 'added', id)
   return id`;
 
+/** That of the manifests. On a busy machine, members that copy and replay can't renew a much shorter one in time. */
+const LEASE_MS = 15_000;
+
 // Two changes of the primary take most of a minute on a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
 
 it.skipIf(!VALKEY)("nothing is lost or doubled by cut notifications, a killed primary and a switchover", async () => {
   await using redis = await startSource(`${MANAGED} --notify-keyspace-events EA`);
   await using client = await openRedis(redis.source);
-  const group = await SupervisedGroup.start();
+  const group = await SupervisedGroup.start([], undefined, LEASE_MS);
   const primary = await group.settled();
   const target = { ...targetOf(group.member(IDS.find((id) => id !== primary) as string)), timeoutMs: 60_000 };
   let jobs = 0;
@@ -47,7 +50,7 @@ it.skipIf(!VALKEY)("nothing is lost or doubled by cut notifications, a killed pr
       .kill("SIGKILL")
       .then(() => group.settled()),
   );
-  // A starved primary may lose its short Lease, and then refuses.
+  // A starved primary may lose its Lease, and then refuses.
   await underLoad(eventually(async () => switchover(targetOf(group.member(await group.settled())), undefined)));
   await underLoad(reachFollowing(target));
   expect((await readMigrationStatus(target)).marked?.count).toBe(1);

@@ -25,7 +25,7 @@ export class SupervisedGroup {
   }
 
   /** The group ends with the test, and prints its log if that fails. `flags` is read at each start of a member. */
-  static async start(flags: readonly string[] = [], program?: string): Promise<SupervisedGroup> {
+  static async start(flags: readonly string[] = [], program?: string, leaseMs = 2000): Promise<SupervisedGroup> {
     const ports = await freePorts(IDS.length);
     const replicationPorts = Object.fromEntries(IDS.map((id, i) => [id, ports[i] as number]));
     const lines: string[] = [];
@@ -38,7 +38,7 @@ export class SupervisedGroup {
         nodeFlags: NODE_FLAGS,
         program,
         onLine,
-        leaseMs: 2000,
+        leaseMs,
       }),
     );
     onTestFailed(() => console.log(lines.slice(-60).join("\n")));
