@@ -1,7 +1,8 @@
-import { existsSync, mkdtempSync } from "node:fs";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { annotate } from "../src/emergency/carry-out.ts";
 import { planLoss, planSkip, planWriteOff } from "../src/emergency/plan.ts";
 import { takeSafetyCopy } from "../src/emergency/safety-copy.ts";
@@ -73,6 +74,11 @@ test("a Lease that has got a primary since the check is left alone", async () =>
   expect(kube.patch).not.toHaveBeenCalled();
 });
 
+const spec = {
+  volumes: [{ name: "v", persistentVolumeClaim: { claimName: "c" } }],
+  containers: [{ volumeMounts: [{ name: "v" }] }],
+};
+
 test.each([
   [2 ** 42, 0, "free on this machine"],
   [1, 137, "tar ended with 137"],
@@ -83,10 +89,20 @@ test.each([
     output.write(`${size}\t/data\n`);
     return { code: program === "tar" ? code : 0, stderr: "" };
   };
-  const spec = {
-    volumes: [{ name: "v", persistentVolumeClaim: { claimName: "c" } }],
-    containers: [{ volumeMounts: [{ name: "v" }] }],
-  };
   await expect(takeSafetyCopy({ pipe, log() {} }, folder, [{ spec }], [])).rejects.toThrow(message);
   expect(existsSync(folder)).toBe(false);
+});
+
+test("a volume's copy gets its name only once it is whole, so a kill leaves none that looks so", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "copy-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  let meanwhile: string[] = [];
+  const pipe = async (_pod, [program], { output }) => {
+    output.write("1\t/data\n");
+    if (program === "tar") meanwhile = await once(output, "ready").then(() => readdirSync(folder));
+    return { code: 0, stderr: "" };
+  };
+  await takeSafetyCopy({ pipe, log() {} }, folder, [{ spec }], []);
+  expect(meanwhile).toEqual(["c.tar.partial"]);
+  expect(readdirSync(folder).sort()).toEqual(["c.tar", "objects.json"]);
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type BackupContext, copyOutput, formatBytes, readOutput } from "@coracle/backup";
 import { messageOf } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
-import { replaceFile, syncPath } from "@coracle/base/files";
+import { renameDurably, replaceFile, syncPath } from "@coracle/base/files";
 import { oneLine } from "@coracle/base/quote";
 import { type KubeObject, mainContainerName, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
@@ -90,9 +90,12 @@ async function copy(context: BackupContext, folder: string, volume: Volume): Pro
     return "whole";
   }
   const command = ["tar", "-cf", "-", "-C", volume.path, ...entries];
-  const { code, stderr } = await copyOutput(context, volume, command, file);
+  // A kill leaves this file behind, and nobody may take it for a copy.
+  const partial = `${file}.partial`;
+  const { code, stderr } = await copyOutput(context, volume, command, partial);
   const hasChanged = code === 1 && CHANGED.test(stderr.replace(/.*socket ignored\n/g, ""));
   if (code !== 0 && !hasChanged) throw new CliError(`tar ended with ${code} in ${volume.name}: ${stderr}`);
-  await syncPath(file);
+  await syncPath(partial);
+  await renameDurably(partial, file);
   return hasChanged ? "changed" : "whole";
 }
