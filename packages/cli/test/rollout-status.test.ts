@@ -21,6 +21,7 @@ const reports = JSON.stringify([{ guard: "s-guard-x", atMs: 0, failing: ["s-1"],
 it.each([
   [{ ready: "False" }, "The rollout waits for s-0 to be ready. It has yet to replace s-0, s-1."],
   [{ reports }, "waits for s-1 to pass the probe of s-guard-x."],
+  [{ reports: reports.replace('"s-1"', '"s-0","s-1"') }, "waits for s-0, s-1 to pass the probe of s-guard-x."],
   [{ reports: reports.replace("-x", "; rm") }, "waits for its guard."],
   [{ reports: "[null" }, "waits for its guard."],
   [{ guards: 0, partition: 0 }, "s-guard has no ready pod"],

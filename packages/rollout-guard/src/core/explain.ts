@@ -23,12 +23,14 @@ export function describeHolds(observation: Observation): string[] {
 export function whyHeld(sets: readonly MemberSet[]): string {
   const down = sets.flatMap(({ members }) => members).filter((member) => !isHealthy(member));
   const causes = [
-    ...down.map(awaitedOf),
+    ...[...new Set(down.map(awaitedOf))].map(
+      (awaited) => `${namesOf(down.filter((member) => awaitedOf(member) === awaited))} ${awaited}`,
+    ),
     ...sets.filter(({ members }) => members.length === 0).map(({ name }) => `${name} to be scaled up`),
   ];
   const outdated = namesOf(outdatedIn(sets).map(({ pod }) => pod));
   return `The rollout waits for ${causes.join(", and for ") || "its guard"}. It has yet to replace ${outdated}.`;
 }
 
-const awaitedOf = ({ name, health, suspectedBy }: Member): string =>
-  health === "suspect" ? `${name} to pass the probe of ${suspectedBy.join(" and ")}` : `${name} to be ready`;
+const awaitedOf = ({ health, suspectedBy }: Member): string =>
+  health === "suspect" ? `to pass the probe of ${suspectedBy.join(" and ")}` : "to be ready";
