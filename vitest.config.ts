@@ -27,10 +27,12 @@ const sharesProcess = { isolate: false };
 /** Node.js 20 optimizes functions so early that these tests spend a sixth of their CPU time on compiling. */
 const optimizesLater = { execArgv: process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [] };
 const takesMinutes = { testTimeout: 900_000, hookTimeout: 400_000 };
+/** More seeds take as much longer as they are many, and a timeout would hide that they all passed. */
+const takesAnySeeds = process.env.SIM_SEEDS ? { testTimeout: 0 } : {};
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
-  simulation: { ...computes, ...sharesProcess, ...optimizesLater, include: [SIMULATIONS] },
+  simulation: { ...computes, ...sharesProcess, ...optimizesLater, ...takesAnySeeds, include: [SIMULATIONS] },
   "quick:unit": {
     ...computes,
     ...sharesProcess,
