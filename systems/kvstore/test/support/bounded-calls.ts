@@ -94,6 +94,7 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
     "hold begin resume drop part more rows parts more-part single-shard split-strings do freeze renew finish",
   ),
   "their request, and the memory of a dry run": of("import", "begin restart apply note finish abort status read"),
+  "the number of its keys, and a meter for each few, which run in turns": ["import digest"],
   "the memory of a script, and the meter of each read": ["eval_ro", "evalsha_ro", "fcall_ro"],
   "the size of a transaction, whose commands of the session run in turns": ["multi", "discard", "watch", "unwatch"],
   "the memory for unread output": ["spublish", "monitor"],
