@@ -7,6 +7,7 @@
  */
 import type { Mutation } from "@coracle/testing/broken";
 import { EARLIER_MUTANTS } from "./earlier.ts";
+import { TRACKER_MUTANTS } from "./trackers.ts";
 import { UNSEEN_MUTANTS } from "./unseen.ts";
 
 /** The packages that have mutants, each with the system that is drilled for them. */
@@ -18,12 +19,17 @@ export const SYSTEM_OF = {
   "systems/whitewater": "whitewater",
 } as const;
 
-/** `known` mutants were there while the drill was developed. `unseen` ones came later, and keep their first result. */
-export const SETS = ["known", "unseen"] as const;
+/**
+ * `known` mutants were there while the drill was developed. `unseen` ones came later, and keep their first result.
+ * `trackers` are other stores' bugs, which were chosen before the workloads were extended for bugs of their kind.
+ */
+export const SETS = ["known", "unseen", "trackers"] as const;
 
 export interface Mutant {
   readonly name: string;
   readonly set: (typeof SETS)[number];
+  /** The address of the thread that describes the same bug in another store. */
+  readonly source?: string;
   readonly home: keyof typeof SYSTEM_OF;
   readonly bug: string;
   /** What a client sees. */
@@ -261,4 +267,5 @@ export const MUTANTS: readonly Mutant[] = [
   },
   ...EARLIER_MUTANTS,
   ...UNSEEN_MUTANTS,
+  ...TRACKER_MUTANTS,
 ];

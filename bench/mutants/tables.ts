@@ -32,9 +32,10 @@ export function outcomeText(trial: Trial | undefined): string {
 }
 
 function mutantRow(mutant: Mutant, { tests, simulator, drill, "long-drill": long }: TrialsByPart): string[] {
-  const { name, set, home, bug, effect } = mutant;
+  const { name, set, source, home, bug, effect } = mutant;
   const drills = [outcomeText(drill), drill && hasFound(drill) ? "–" : outcomeText(long)];
-  const about = [`\`${name}\``, set, home.replace(/.*\//, ""), `${bug}: ${effect}`];
+  const link = source ? ` ([${source.replace(/.*\/(.+)\/\w+\/(\d+)$/, "$1#$2")}](${source}))` : "";
+  const about = [`\`${name}\`${link}`, set, home.replace(/.*\//, ""), `${bug}: ${effect}`];
   return [...about, ...drills, outcomeText(tests), outcomeText(simulator)];
 }
 
