@@ -8,7 +8,7 @@
  * `--only` names mutants, and correct stores. `long-drill` is for the mutants that `drill` has missed.
  *
  * Each trial adds a line to out/mutants.jsonl, which replaces an earlier or recorded one of its kind. `--resume` runs
- * only what that file lacks. `--record` adds the file to the recorded results, and rewrites the guide's tables.
+ * only what that file lacks. `--record` adds the file to the recorded results, and rewrites the results' tables.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -17,7 +17,7 @@ import { root } from "@coracle/testing";
 import { withCleanup } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
 import { findProgram } from "./harness/processes.ts";
-import { appendTrial, catchInterrupt, choose, GUIDE, readTrials, withTable } from "./harness/trials.ts";
+import { appendTrial, catchInterrupt, choose, RESULTS_PAGE, readTrials, withTable } from "./harness/trials.ts";
 import { Copy } from "./mutants/copy.ts";
 import { MUTANTS, type Mutant, SYSTEM_OF } from "./mutants/mutants.ts";
 import { keyOf, latestOf, outcomeText, RECORD, tablesOf, trialsOf } from "./mutants/tables.ts";
@@ -90,6 +90,6 @@ const trials = allTrials();
 const tables = tablesOf(trials);
 process.stdout.write(`\n${tables.join("\n")}`);
 if (options.record) {
-  writeFileSync(GUIDE, tables.reduce(withTable, readFileSync(GUIDE, "utf8")));
+  writeFileSync(RESULTS_PAGE, tables.reduce(withTable, readFileSync(RESULTS_PAGE, "utf8")));
   writeFileSync(RECORD, trials.map((trial) => `${JSON.stringify(trial)}\n`).join(""));
 }

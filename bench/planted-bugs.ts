@@ -5,14 +5,14 @@
  *     npm run bench -- planted-bugs --only NAME --folder DIR      # only writes the service, for coracle up DIR
  *
  * Each trial adds a line to out/planted-bugs.jsonl. `--resume` keeps that file and runs what it lacks, so runs can be
- * merged by joining their files. `--record` makes it the recorded result, and rewrites the guide's table.
+ * merged by joining their files. `--record` makes it the recorded result, and rewrites the results' table.
  */
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { tempDir, withCleanup } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
-import { appendTrial, catchInterrupt, choose, GUIDE, readTrials, withTable } from "./harness/trials.ts";
+import { appendTrial, catchInterrupt, choose, RESULTS_PAGE, readTrials, withTable } from "./harness/trials.ts";
 import { compileService, writeFolder } from "./planted-bugs/folder.ts";
 import { RECORD, tableOf } from "./planted-bugs/table.ts";
 import { isRight, runTrial, type Trial } from "./planted-bugs/trial.ts";
@@ -62,5 +62,5 @@ await withCleanup(async () => {
   process.stdout.write(`\n${tableOf(trials)}`);
   if (!options.record) return;
   copyFileSync(TRIALS, RECORD);
-  writeFileSync(GUIDE, withTable(readFileSync(GUIDE, "utf8"), tableOf(trials)));
+  writeFileSync(RESULTS_PAGE, withTable(readFileSync(RESULTS_PAGE, "utf8"), tableOf(trials)));
 });

@@ -1,9 +1,9 @@
-/** For benchmarks that take hours: a file with a line of JSON for each trial, and tables of them in a guide. */
+/** For benchmarks that take hours: a file with a line of JSON for each trial, and tables of them in a page of results. */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 
-export const GUIDE = join(root, "docs/guides/default-drill.md");
+export const RESULTS_PAGE = join(root, "bench/results/drill.md");
 
 export function readTrials<Trial>(file: string): Trial[] {
   const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n") : [];
@@ -32,10 +32,10 @@ export function guideTable(head: readonly string[], rows: readonly (readonly str
   return `${lineOf(head)}|${"---|".repeat(head.length)}\n${rows.map(lineOf).join("")}`;
 }
 
-/** Replaces the guide's table whose first column has the same heading. Throws if there is none. */
-export function withTable(guide: string, table: string): string {
+/** Replaces the page's table whose first column has the same heading. Throws if there is none. */
+export function withTable(page: string, table: string): string {
   const heading = table.slice(2, table.indexOf(" |"));
   const old = new RegExp(`^\\| ${heading} \\|.*\\n(\\|.*\\n)*`, "m");
-  if (!old.test(guide)) throw new TypeError(`The guide has no table whose first column is "${heading}".`);
-  return guide.replace(old, () => table);
+  if (!old.test(page)) throw new TypeError(`The page has no table whose first column is "${heading}".`);
+  return page.replace(old, () => table);
 }

@@ -1,4 +1,4 @@
-/** Recorded trials, and the guide's tables of them. */
+/** Recorded trials, and the results' tables of them. */
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { verdictName } from "../harness/drill.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { transformSync } from "rolldown/utils";
 import { expect, it } from "vitest";
-import { GUIDE, readTrials } from "../../bench/harness/trials.ts";
+import { RESULTS_PAGE, readTrials } from "../../bench/harness/trials.ts";
 import { mutatedSources } from "../../bench/mutants/copy.ts";
 import { MUTANTS } from "../../bench/mutants/mutants.ts";
 import { outcomeText, RECORD, tablesOf } from "../../bench/mutants/tables.ts";
@@ -29,7 +29,7 @@ it.each([
   expect([hasFound(trial), outcomeText(trial)]).toEqual([isFound, text]);
 });
 
-it("the guide's tables show the recorded trials", () => {
-  const guide = readFileSync(GUIDE, "utf8");
-  for (const table of tablesOf(readTrials(RECORD))) expect(guide).toContain(`${table}\n`);
+it("the results' tables show the recorded trials", () => {
+  const page = readFileSync(RESULTS_PAGE, "utf8");
+  for (const table of tablesOf(readTrials(RECORD))) expect(page).toContain(`${table}\n`);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { GUIDE, readTrials } from "../../bench/harness/trials.ts";
+import { RESULTS_PAGE, readTrials } from "../../bench/harness/trials.ts";
 import { compileService } from "../../bench/planted-bugs/folder.ts";
 import { RECORD, tableOf } from "../../bench/planted-bugs/table.ts";
 import { runTrial } from "../../bench/planted-bugs/trial.ts";
@@ -24,6 +24,6 @@ it.runIf(process.platform === "linux").for([
   expect(await runTrial(compiled, name, 1)).toMatchObject({ verdict });
 });
 
-it("the guide's table shows the recorded trials", () => {
-  expect(readFileSync(GUIDE, "utf8")).toContain(`${tableOf(readTrials(RECORD))}\n`);
+it("the results' table shows the recorded trials", () => {
+  expect(readFileSync(RESULTS_PAGE, "utf8")).toContain(`${tableOf(readTrials(RECORD))}\n`);
 });
