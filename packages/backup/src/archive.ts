@@ -48,8 +48,12 @@ export type {
   Position,
   RebuildTarget,
   RecoveryContext,
+  ShardFacts,
   ShardHistory,
   SourceMember,
   StagedCopy,
+  SurveyOptions,
   Unsuited,
 } from "./source.ts";
+export type { PromoteResult, StandbyStatus } from "./standby/status.ts";
+export type { SuccessionStatus } from "./succession/status.ts";

@@ -12,8 +12,10 @@ export type {
   InstallJob,
   RemoteHistory,
   StageContext,
+  StandbyCopies,
+  StandbyCopy,
 } from "./install/types.ts";
-export type { MemberState, StagedCopy } from "./source.ts";
+export type { MemberState, ShardFacts, StagedCopy } from "./source.ts";
 
 const LONG_POLL_MS = 1000;
 /** An agent that has not asked for this long is taken to be gone. */

@@ -127,6 +127,12 @@ export interface BackupSource extends AsyncDisposable {
   origin?(shard: number, signal: AbortSignal): Promise<BaseFacts | undefined>;
   /** With these, an orderly stop of the whole store loses no write. It is called about once a second. */
   members?(signal: AbortSignal): Promise<readonly SourceMember[]>;
+  /**
+   * Closes a store whose standby has taken over, or opens it again with `undefined`. Once this resolves, no shard serves
+   * clients or changes its data by itself, also after restarts and failovers, and `readLog` has every acknowledged write.
+   * The agent is still served. Clients are told `reason`, a phrase. It is repeated every few seconds. Since 0.4.0.
+   */
+  setClosed?(reason: string | undefined, signal: AbortSignal): Promise<void>;
 }
 
 /** `stopped`: it acknowledges nothing more, and its log can still be read. */
@@ -210,6 +216,13 @@ export interface StagedCopy {
   readonly details?: unknown;
 }
 
+/** What a standby's copies of one shard say of themselves: those of the member that is furthest behind. */
+export interface ShardFacts {
+  readonly shard: number;
+  /** A little JSON. */
+  readonly details: unknown;
+}
+
 /** Where a member's `InstallReceiver` is reached. */
 export interface InstallPeer extends WirePeer {
   readonly shard: number;
@@ -231,12 +244,21 @@ export interface InstallSurvey {
   readonly store?: string | undefined;
   /** The last word before the commit, given one copy of each shard. The summary is such as "1,204 keys". */
   review(copies: readonly StagedCopy[]): { readonly summary: string } | Unsuited;
+  /** The same for a standby, before its copies are sealed. `shards` has all of the standby's. Since 0.4.0. */
+  reviewStandby?(shards: readonly ShardFacts[]): { readonly summary: string } | Unsuited;
+  /** With `isPartial`: a phrase for each member or shard that is left out, such as "kvstore-2 does not answer". */
+  readonly missing?: readonly string[] | undefined;
+}
+
+export interface SurveyOptions {
+  /** For a standby, which goes on without some members: lists those that answer, whatever their state. */
+  readonly isPartial?: boolean;
 }
 
 /** The agent's part when members without data install a backup themselves. install/types.ts has theirs. */
 export interface InstallSystem {
   /** Finds the members of one shard, or of all. Rejects while one is missing, and is then called again. */
-  survey(shard: number | undefined, signal: AbortSignal): Promise<InstallSurvey | Unsuited>;
+  survey(shard: number | undefined, signal: AbortSignal, options?: SurveyOptions): Promise<InstallSurvey | Unsuited>;
   /** How much disk a member needs for a base backup that takes `storedBytes` in the archive. */
   neededBytes(base: ShardHistory["base"], storedBytes: number): number;
   /**

@@ -1,5 +1,6 @@
 import { codeOf, messageOf } from "@coracle/base";
 import type { Logger } from "@coracle/pod";
+import type { SuccessionStatus } from "../succession/status.ts";
 import type { Findings } from "./findings.ts";
 
 export type AgentOperation = "destination" | "describe" | "base" | "log" | "retention";
@@ -56,6 +57,8 @@ export interface AgentStatus {
   readonly lastLoss?: { readonly atMs: number; readonly message: string } | null;
   /** When the next trial restore should run. Null if none is scheduled. */
   readonly trialDueAtMs?: number | null;
+  /** Since 0.4.0. */
+  readonly succession?: SuccessionStatus | undefined;
 }
 
 /** Counts what the agent does, and knows which of its steps are failing. */

@@ -3,7 +3,8 @@
  * files, from a stream of the agent. Only when all copies have the same digest are the members told to commit them.
  */
 import type { Chunks } from "../destination/types.ts";
-import type { BaseFacts, LogEntry, StagedCopy } from "../source.ts";
+import type { PromotionFacts } from "../format/promotions.ts";
+import type { BaseFacts, LogEntry, Position, ShardFacts, StagedCopy } from "../source.ts";
 
 /** One restore. The members remember it, so that any later command can go on with it. */
 export interface InstallJob {
@@ -16,6 +17,8 @@ export interface InstallJob {
   readonly shard?: number | undefined;
   /** The ids of the base backups. */
   readonly bases: readonly string[];
+  /** Set if the job promotes a standby. */
+  readonly promotion?: PromotionFacts | undefined;
 }
 
 /** Like `ShardHistory`, from any point on. While the agent is away, reading waits. Read one part at a time. */
@@ -67,9 +70,51 @@ export interface Installer {
    * again until they are `installed`. It may restart the process. What is left in `dir` then is deleted.
    */
   commit(order: CommitOrder): Promise<void>;
+  /** Since 0.4.0. */
+  readonly standby?: StandbyCopies | undefined;
 }
 
 export interface CommitOrder extends Pick<StageContext, "job" | "dir"> {
   readonly copy: StagedCopy;
   readonly members: readonly string[];
+}
+
+/**
+ * A standby is a restore that never ends. Each member keeps a copy of its shard beside its own, empty files. A promotion
+ * seals the copies, and `Installer.commit` takes them like staged ones.
+ */
+export interface StandbyCopies {
+  /**
+   * Makes a durable, checked copy of a base backup in a folder that has what an interrupted call has left. A base at index
+   * 0 without files is an empty shard.
+   */
+  load(context: Omit<StageContext, "job">, history: Omit<RemoteHistory, "entries">): Promise<void>;
+  /** Rejects like `StandbyCopy.apply`. */
+  open(dir: string): Promise<StandbyCopy>;
+}
+
+/** Calls never overlap, except that `apply` and `flush` may come once a `scrub` has begun. */
+export interface StandbyCopy {
+  /** Its last entry. After a crash, that may be any from the last `flush` on. */
+  readonly position: Position;
+  /** `ShardFacts.details`, as of `position`. Must be cheap. */
+  readonly details: unknown;
+  /**
+   * Applies entries that follow `position`, while the member's probes are answered. It may stop early if `shards` shows
+   * that another shard must catch up first, and is then called again. If it rejects with a `BackupError` of the code
+   * `damaged`, the copy is loaded anew. After any other error, as for an entry of a later release, it is closed and opened.
+   */
+  apply(entries: readonly LogEntry[], shards: readonly ShardFacts[]): Promise<void>;
+  flush(): Promise<void>;
+  /**
+   * Checks all that the disk has of the copy, and resolves with a digest that is the same on all members at this position.
+   * It calls `onBegun` once later entries can't change that digest. Rejects like `apply`.
+   */
+  scrub(signal: AbortSignal, onBegun: () => void): Promise<string>;
+  /**
+   * Makes the copy one that `Installer.commit` takes for this job, also after a restart, and closes it. The time must not
+   * grow with the data. After a crash, it is called with the same arguments on a copy that may be sealed already.
+   */
+  seal(job: InstallJob, shards: readonly ShardFacts[]): Promise<StagedCopy>;
+  close(): Promise<void>;
 }
