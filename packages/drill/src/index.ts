@@ -99,6 +99,7 @@ export {
   type ScenarioVerdict,
 } from "./scenarios/types.ts";
 export type { ServiceClient, ServiceTarget, ServiceWorkload } from "./service/client.ts";
+export { curlText, redisText } from "./service/command-text.ts";
 export type { RedisReply } from "./service/redis.ts";
 export { protocols, type ServiceOptions, serviceDrill } from "./service/service.ts";
 export type { Dial, Link, RedisCall } from "./service/workloads/client.ts";

@@ -52,6 +52,8 @@ export interface Access {
 export type Outcome<Out> = Answer<Out> & {
   /** The pod that was asked, if the client knows it. */
   readonly member?: string | undefined;
+  /** What a workload's client has sent for the operation, as one would type it. */
+  readonly commands?: readonly string[];
 };
 
 type Answer<Out> =
@@ -150,6 +152,8 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
   readonly operations: Readonly<Record<string, OperationKind<In>>>;
   /** The operation that reads a key back at the end. */
   readonly readBack: In;
+  /** What the clients send for an operation, as one would type it. It is shown in the folder of a failure. */
+  commandOf?(key: string, input: In): string | undefined;
   /** Rewrites the history of one key into one that allows the same results, and is easier to check. */
   simplify?(history: readonly Operation<In, Out>[]): readonly Operation<In, Out>[];
   /**

@@ -9,6 +9,7 @@ import {
   type Member,
   type RegisterInput,
   type RegisterOutput,
+  redisText,
   registers,
   unreachable,
 } from "@coracle/drill";
@@ -33,6 +34,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   container: "kvstore",
   leader: "kvstore-leader",
   ...registers,
+  commandOf: (key, input) => redisText(wordsOf(key, input)),
   shards,
   snapshots: {
     // A replica that is only away would have to miss 256 MiB.

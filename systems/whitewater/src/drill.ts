@@ -5,6 +5,7 @@
 import { joinHostPort } from "@coracle/base/address";
 import {
   type Access,
+  curlText,
   type DrillClient,
   type DrillPlugin,
   type Leader,
@@ -50,11 +51,15 @@ const DEFINITE_FAILURES: ReadonlySet<string> = new Set<WhitewaterErrorCode>([
   "auth-failed",
 ]);
 
+const METHODS = { get: "GET", set: "PUT", delete: "DELETE" } as const;
+const pathOf = (key: string): string => `/v1/kv/${encodeURIComponent(key)}`;
+
 export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = {
   port: PORT,
   container: "whitewater",
   leader: newestLeader,
   ...registers,
+  commandOf: (key, input) => curlText(METHODS[input.op], pathOf(key), input.op === "set" ? input.value : undefined),
   workloads,
   workloadPort: ETCD_PORT,
   connect: (access) => new RoamingClient(access),
@@ -211,7 +216,7 @@ async function outcomeAt(
 }
 
 async function perform(access: Access, member: Member, key: string, input: RegisterInput): Promise<RegisterOutput> {
-  const path = `/v1/kv/${encodeURIComponent(key)}`;
+  const path = pathOf(key);
   const target = await targetOf(access, member, TIMEOUT_MS);
   if (input.op === "get") return (await requestJson<{ value: string }>(target, { path })).value;
   if (input.op === "delete")

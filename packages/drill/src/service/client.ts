@@ -56,4 +56,6 @@ export interface Protocol {
   /** Set if followers give the same consistency as the leader. Clients then use all members. */
   readonly isServedByAll?: true;
   open(settings: ProtocolSettings): Connection;
+  /** The write of `value`, or without one the read, as one would type it. */
+  commandOf?(key: string, value: string | undefined, settings: ProtocolSettings): string;
 }

@@ -4,6 +4,7 @@ import querystring from "node:querystring";
 import type { ConnectionOptions } from "node:tls";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ServiceTarget } from "./client.ts";
+import { etcdctlText } from "./command-text.ts";
 import { encode, type Fields, fieldOf, textOf } from "./protobuf.ts";
 
 /** gRPC puts a flag and the length before each message. */
@@ -16,6 +17,8 @@ const NOT_OFFERED = ["7", "12"];
 export class EtcdChannel {
   /** From `Auth/Authenticate`. */
   token: string | undefined;
+  /** Is told of each request. */
+  onRequest: ((method: string, request: Fields) => void) | undefined;
   readonly #session: ClientHttp2Session;
 
   constructor(url: string, tls?: ConnectionOptions) {
@@ -32,6 +35,7 @@ export class EtcdChannel {
 
   /** Sends one request, and yields the replies. With `signal`, the call stays open until that aborts, or it is left. */
   async *stream(method: string, request: Fields, signal?: AbortSignal): AsyncGenerator<Buffer> {
+    this.onRequest?.(method, request);
     const message = encode(request);
     const prefix = Buffer.alloc(PREFIX_BYTES);
     prefix.writeUInt32BE(message.length, 1);
@@ -99,4 +103,9 @@ class EtcdConnection implements Connection {
   }
 }
 
-export const etcd: Protocol = { port: 2379, isServedByAll: true, open: () => new EtcdConnection() };
+export const etcd: Protocol = {
+  port: 2379,
+  isServedByAll: true,
+  open: () => new EtcdConnection(),
+  commandOf: (key, value) => etcdctlText(value === undefined ? "KV/Range" : "KV/Put", { 1: key, 2: value ?? "" }),
+};

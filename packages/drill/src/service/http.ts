@@ -1,8 +1,11 @@
 /** Plain HTTP: PUT stores the body under a key, and GET returns it, or 404. */
 import { DrillError } from "../errors.ts";
 import type { Protocol, ServiceTarget } from "./client.ts";
+import { curlText } from "./command-text.ts";
 
 export const http: Protocol = {
+  commandOf: (key, value, { path = "/{key}" }) =>
+    curlText(value === undefined ? "GET" : "PUT", path.replace("{key}", key), value),
   open({ path = "/{key}" }) {
     const call = async ({ url, signal }: ServiceTarget, method: string, key: string, body: string | null) => {
       // A redirect would name an address inside the cluster.

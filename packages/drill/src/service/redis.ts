@@ -2,6 +2,7 @@
 import { connect, type Socket } from "node:net";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ProtocolSettings, ServiceTarget } from "./client.ts";
+import { redisText } from "./command-text.ts";
 
 /** Above the drill's largest values, and INFO. */
 const MAX_REPLY_BYTES = 1 << 20;
@@ -106,4 +107,8 @@ export function parseReply(text: string, start = 0): { reply: RedisReply; end: n
   return { reply, end };
 }
 
-export const redis: Protocol = { port: 6379, open: (settings) => new RedisConnection(settings) };
+export const redis: Protocol = {
+  port: 6379,
+  open: (settings) => new RedisConnection(settings),
+  commandOf: (key, value) => redisText(value === undefined ? ["GET", key] : ["SET", key, value]),
+};

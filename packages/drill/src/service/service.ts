@@ -55,6 +55,7 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     ...dataType,
     ...(options.consistentReads === "none" && { operations: writes }),
     allowWipe: options.allowWipe,
+    commandOf: (key, input) => protocol.commandOf?.(key, input.op === "set" ? input.value : undefined, options),
     workloads: workloadsOf(options),
     connect: (access, purpose) => clients.connect(access, purpose),
     connectTo: (access, member) => clients.connectTo(access, member),
