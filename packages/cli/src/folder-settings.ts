@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseJson, readText } from "@coracle/base/text";
-import type { LeaderRule, ServiceOptions } from "@coracle/drill";
+import type { AllowedExit, LeaderRule, ServiceOptions } from "@coracle/drill";
 import { type CliError, usageError } from "./errors.ts";
 import { contentOf } from "./folder-content.ts";
 import type { System } from "./systems.ts";
@@ -15,6 +15,8 @@ export interface ServiceSettings extends Pick<ServiceOptions, "consistentReads" 
   /** Default: the protocol's usual port, or the first that the pods declare. */
   readonly port?: number;
   readonly path?: string;
+  readonly accept?: readonly string[];
+  readonly allowExits?: readonly AllowedExit[];
   readonly password?: { readonly secret: string; readonly key: string };
 }
 
@@ -37,6 +39,17 @@ const isLeaderRule = (rule: unknown): boolean =>
   Object.keys(rule).length === 1 &&
   (isText(rule.lease) || isText(rule.label) || isWords(rule.command));
 
+const EXIT_FIELDS: Readonly<Record<string, (value: unknown) => boolean>> = {
+  code: Number.isInteger,
+  log: isText,
+  container: isText,
+};
+
+const isExitRule = (rule: unknown): boolean =>
+  isObject(rule) &&
+  Object.keys(rule).length > 0 &&
+  Object.entries(rule).every(([name, value]) => Object.hasOwn(EXIT_FIELDS, name) && EXIT_FIELDS[name]?.(value));
+
 /** Each setting's expected form, for errors, and its validator. `System` describes those from `role` on. */
 const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
   drill: ['"redis", "etcd", "http", or the file of a module', isText],
@@ -51,6 +64,14 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
   password: ['{ "secret": NAME, "key": KEY }', (value) => isObject(value) && isText(value.secret) && isText(value.key)],
   consistentReads: ['"all", "leader" or "none"', (value) => isText(value) && ["all", "leader", "none"].includes(value)],
   allowWipe: ["true or false", (value) => typeof value === "boolean"],
+  allowExits: [
+    'a list such as [{ "code": 1, "log": "lost the lease", "container": NAME }]',
+    (rules) => Array.isArray(rules) && rules.every(isExitRule),
+  ],
+  accept: [
+    'a list of anomalies and commands, such as ["stale-read", "XREADGROUP"]',
+    (names) => Array.isArray(names) && names.every(isText),
+  ],
   backup: ["the file of a module", isText],
   role: ["an object with label or command", (role) => isObject(role) && (isText(role.label) || isWords(role.command))],
   details: ["an object with columns", (details) => isObject(details) && isObject(details.columns)],
@@ -69,13 +90,13 @@ export async function folderSettings(folder: string): Promise<Partial<System>> {
   const file = join(folder, "package.json");
   const found = existsSync(file) ? await settingsIn(file) : undefined;
   if (found === undefined) return sourceOf(folder, {});
-  const { leader, workload, port, path, password, consistentReads, allowWipe, ...rest } = found;
+  const { leader, workload, port, path, password, consistentReads, allowWipe, allowExits, accept, ...rest } = found;
   const { drill, backup, chart, release, values, ...others } = rest;
   return {
     ...(await sourceOf(folder, found)),
     ...((drill ?? leader) && { role: { service: true, leader: "leader", otherwise: "" } }),
     ...others,
-    service: { leader, workload, port, path, password, consistentReads, allowWipe },
+    service: { leader, workload, port, path, password, consistentReads, allowWipe, allowExits, accept },
     ...(drill && { drill: isProtocol(drill) ? drill : resolve(folder, drill) }),
     ...(backup && { backup: resolve(folder, backup) }),
   };

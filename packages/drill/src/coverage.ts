@@ -1,6 +1,8 @@
 /** What a drill has tested and what it has not, so that a pass is not taken for more than it shows. */
+import type { Anomaly } from "./anomalies/anomaly.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
+import { longestOf, type Outages } from "./outages.ts";
 import type { OperationCounts } from "./recorder.ts";
 import type { WorkloadReport } from "./workload-report.ts";
 
@@ -14,6 +16,9 @@ export interface EarlierRounds {
   readonly faults: readonly FaultName[];
   /** How often each fault was injected. */
   readonly counts: Readonly<Partial<Record<FaultName, number>>>;
+  readonly outages?: Outages | undefined;
+  /** The first of each kind and workload. */
+  readonly accepted?: readonly Anomaly[] | undefined;
 }
 
 interface FaultsRun {
@@ -50,6 +55,12 @@ const FAILURE_CLASSES: Readonly<Record<string, readonly FaultName[]>> = {
   "catching up and restarting from snapshots": ["snapshot"],
 };
 
+/** The default drill does not pass without these, where they apply. */
+export type RequiredClass = "network partitions" | "process pauses" | "crashes" | "loss of unsynced writes";
+
+export const hasTested = (run: Omit<FaultsRun, "skipped">, name: RequiredClass): boolean =>
+  effectiveFaults(run).some((fault) => FAILURE_CLASSES[name]?.includes(fault));
+
 /** The faults that end the leader's process. It may be back before another member takes over. */
 const RESTARTS: readonly FaultName[] = ["kill", "kill-pod", "delete"];
 
@@ -66,16 +77,20 @@ export const failoversOf = ({ faults, earlier }: FaultsRun): number =>
   (earlier?.failovers ?? 0) + faults.filter(isFailover).length;
 
 /** A fault of which a part did not take place proves nothing about its class. */
-const effectiveFaults = ({ faults, earlier }: FaultsRun): FaultName[] => [
+const effectiveFaults = ({ faults, earlier }: Omit<FaultsRun, "skipped">): FaultName[] => [
   ...new Set([
     ...(earlier?.faults ?? []),
-    ...faults.flatMap(({ fault, untried, includes = [] }) => (untried ? includes : [fault, ...includes])),
+    ...faults.flatMap(({ fault, untried, isUnsettled, includes = [] }) =>
+      untried || isUnsettled ? includes : [fault, ...includes],
+    ),
   ]),
 ];
 
-type RoundReport = FaultsRun & Pick<EarlierRounds, "operations"> & Partial<Pick<EarlierRounds, "workloads">>;
+type RoundReport = FaultsRun &
+  Pick<EarlierRounds, "operations"> &
+  Partial<Pick<EarlierRounds, "workloads" | "outages" | "accepted">>;
 
-/** Adds a round to those before it. Its `workloads` include theirs already. */
+/** Adds a round to those before it. Its `workloads` and `accepted` include theirs already. */
 export function tallyOf(run: RoundReport): EarlierRounds {
   const { earlier, workloads = [] } = run;
   const total = (kind: keyof OperationCounts): number => (earlier?.operations[kind] ?? 0) + run.operations[kind];
@@ -93,6 +108,8 @@ export function tallyOf(run: RoundReport): EarlierRounds {
     failovers: failoversOf(run),
     faults: effectiveFaults(run),
     counts,
+    outages: longestOf(earlier?.outages, run.outages),
+    accepted: run.accepted,
   };
 }
 

@@ -3,23 +3,28 @@
  * the keys back, and checks for lost writes and linearizability.
  */
 import { Random } from "@coracle/sim";
+import { isAccepted, requireAcceptable } from "./accepted.ts";
 import type { DrillContext, WithSite } from "./context.ts";
 import { faultText, isFailover } from "./coverage.ts";
 import { DrillError, isDrillError } from "./errors.ts";
+import { ExitWatch } from "./exits/exit-watch.ts";
+import type { AllowedExit } from "./exits/exits.ts";
 import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { type LoadOptions, measureRoundTrip, readBack, readBackAtMembers, startLoad } from "./load.ts";
-import { followMembers } from "./members.ts";
+import { followMembers, type Members } from "./members.ts";
+import { outagesOf } from "./outages.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
-import { type DrillProgress, followProgress } from "./progress.ts";
+import { checkProgress, type DrillProgress, followProgress } from "./progress.ts";
 import { HistoryRecorder } from "./recorder.ts";
 import {
   beforeFaultMessage,
   concludeReport,
   type DowntimeReport,
   type DrillReport,
+  exitAnomalies,
   NOTHING_SHOWN,
   unreachableMessage,
   unreadSentences,
@@ -46,6 +51,12 @@ export interface RunDrillOptions {
    * lighter, and stops at the first anomaly. Default: not at all.
    */
   readonly rounds?: number | undefined;
+  /** Runs the whole default plan, however long that takes. Default: the required faults, and others for two minutes. */
+  readonly isFull?: boolean | undefined;
+  /** Kinds of anomaly, and commands whose results may differ. They are reported, but neither end the drill nor fail it. */
+  readonly accept?: readonly string[] | undefined;
+  /** Exits that members make on purpose, beside those that the plug-in names. */
+  readonly allowExits?: readonly AllowedExit[] | undefined;
   /** Repeats the whole drill with new seeds for this long. Each round begins with the faults that have run least often. */
   readonly durationMs?: number | undefined;
   readonly seed: number;
@@ -83,6 +94,7 @@ export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions
     throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);
   if (options.faults.includes("reshard") && !options.plugin.shards)
     throw new DrillError("bad-plan", `There is no fault reshard for ${options.system}: it has no shards.`);
+  requireAcceptable(options.accept);
   const { context } = options;
   // Only a copy from before the first fault is known to be sound.
   let copying: Promise<void> | undefined;
@@ -109,10 +121,15 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
   });
   members.leader = terms.leader;
   members.claimsToLead = terms.claimsToLead;
+  let exitWatch: ExitWatch | undefined;
   try {
     const run = new FaultRun(options, recorder, members, terms);
-    const load = loadOf(options, members, recorder, prefixOf(startedAt, options.seed));
+    const load = {
+      ...loadOf(options, members, recorder, prefixOf(startedAt, options.seed)),
+      isFaultHeld: () => run.isFaultHeld,
+    };
     await run.begin();
+    exitWatch = watchExits(options, members, recorder, run);
     members.service = await findRoute(options.context, members, options.plugin.port);
     members.roundTripMs = await measureRoundTrip(load);
     const running = startLoad(load);
@@ -130,14 +147,20 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
           name.includes("clock"),
         ),
     });
-    const hasAnomaly = (): boolean => running.hasAnomaly() || workloads.hasAnomaly();
+    const hasAnomaly = async (): Promise<boolean> =>
+      exitAnomalies(await exitWatch?.exits()).some((anomaly) => !isAccepted(anomaly, options.accept)) ||
+      running.hasAnomaly() ||
+      workloads.hasAnomaly();
     const endProgress = followProgress(options.progress, recorder, run, terms);
     let earlyEnd: EarlyEnd | undefined;
+    let faults: readonly FaultReport[];
+    let loadEndMs: number;
     try {
-      earlyEnd = await run.injectAll({ ...running, hasAnomaly }).then(
+      earlyEnd = await run.injectAll({ ...running, hasAnomaly, hasOpened: workloads.hasOpened }).then(
         () => undefined,
         (error) => earlyEndOf(error, run, recorder, earlier !== undefined),
       );
+      [faults, loadEndMs] = [run.reportsWithCurrent(), recorder.now()];
     } finally {
       const stopped = workloads.stop({ hasRecovered: earlyEnd === undefined });
       await running.stop().finally(() => stopped.then(endProgress));
@@ -148,6 +171,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     // After giving up too: a member that still answers can show what is lost.
     await readBackAtMembers(load);
     const comparison = await run.data.compare({ hasEndedEarly: earlyEnd !== undefined });
+    const exits = await exitWatch.exits();
     options.onCheck?.();
     options.report(`checking ${recorder.history.length} operations`);
     const { system, cluster, seed, clients } = options;
@@ -161,16 +185,24 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       seed,
       clients,
       mix: load.mix,
-      faults: run.reports,
+      faults,
+      ...(run.missingClasses.length > 0 && { missingClasses: run.missingClasses }),
+      ...(options.accept?.length && { accept: options.accept }),
+      exits,
+      outages: outagesOf(recorder.writeTimes, loadEndMs, faults),
+      failures: running.failures(),
       skipped: run.skipped.filter(({ fault }) => !triedOtherwise.includes(fault)),
       ...(earlier && { earlier }),
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
-      ...checkHistory(recorder.history, options.plugin, recorder.lastWrites, recorder.refusedWrites),
+      ...checkHistory(recorder.history, options.plugin, recorder.lastWrites, recorder.refusedWrites, {
+        onProgress: checkProgress(options.report),
+      }),
       unread,
       slices,
       ...comparisonFacts(comparison),
       note: options.plugin.note?.(members),
+      ...ofWorkloads,
       ...(hasWaitedInVain(run.reports) && !earlier?.failovers && { noVerdict: NOBODY_TOOK_OVER }),
       ...(run.reports.length === 0 && run.skipped.length > 0 && { noVerdict: NOTHING_SHOWN }),
       ...(run.reports.length === 0 &&
@@ -179,15 +211,28 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
           unread: [],
           noVerdict: beforeFaultMessage(unreadSentences(unread).join(""), recorder.commonestError()),
         }),
-      ...ofWorkloads,
       workloads: withEarlier(ofWorkloads.workloads, earlier?.workloads),
       ...earlyEnd,
     };
     return concludeReport(facts);
   } finally {
+    exitWatch?.stop();
     members.stop();
     terms.stop();
   }
+}
+
+function watchExits(
+  { context, plugin, allowExits = [] }: RunDrillOptions,
+  members: Members,
+  recorder: HistoryRecorder<unknown, unknown>,
+  run: FaultRun,
+): ExitWatch {
+  const rules = [...(plugin.allowExits ?? []), ...allowExits];
+  const options = { ...context, allowExits: rules, now: () => recorder.now(), windows: () => run.windows };
+  const watch = new ExitWatch(options, members.pods());
+  members.onChange = (pod) => watch.observe(pod);
+  return watch;
 }
 
 const NOBODY_TOOK_OVER =
@@ -215,7 +260,7 @@ function earlyEndOf(
 }
 
 function loadOf(
-  { plugin, clients, seed, mix, signal, rounds }: RunDrillOptions,
+  { plugin, clients, seed, mix, signal, rounds, accept }: RunDrillOptions,
   access: Access,
   recorder: HistoryRecorder<unknown, unknown>,
   prefix: string,
@@ -231,6 +276,7 @@ function loadOf(
     mix: weights,
     prefix,
     signal,
+    accept,
     isLight: rounds !== undefined,
   };
 }

@@ -10,13 +10,14 @@ export interface FaultFacts {
   readonly formerLeader: string;
   readonly injection: Injection;
   readonly atMs: number;
+  readonly preparedMs?: number;
   /** The first term that began after the fault. */
   readonly term: Term | undefined;
 }
 
 export function faultReportOf(
   recorder: HistoryRecorder<unknown, unknown>,
-  { fault, formerLeader, injection, atMs, term }: FaultFacts,
+  { fault, formerLeader, injection, atMs, preparedMs = 0, term }: FaultFacts,
 ): FaultReport {
   const { failureTimes, writeTimes } = recorder;
   const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
@@ -32,6 +33,7 @@ export function faultReportOf(
     target: injection.target ?? formerLeader,
     how: injection.how,
     atMs,
+    ...(preparedMs > 0 && { preparedMs }),
     detectedMs: since(firstFailure),
     electedMs: since(term?.atMs),
     firstWriteMs: since(firstWrite),

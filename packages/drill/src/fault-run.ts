@@ -8,15 +8,17 @@ import { Random } from "@coracle/sim";
 import { Admissions } from "./admissions.ts";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
+import { type FaultWindow, openWindow } from "./exits/exits.ts";
+import { awaitFailover, leadersAfter, pendingWriteSince } from "./failover-wait.ts";
 import { faultReportOf } from "./fault-report.ts";
-import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import { type FaultName, faults, mayWipe } from "./faults/faults.ts";
-import { hasRestarted } from "./faults/signals.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
 import type { Load } from "./load.ts";
 import type { Members } from "./members.ts";
-import { defaultPlan, failoverTimeoutMs, isNeedless, type PlanFacts, reordered, shuffled, whySkipped } from "./plan.ts";
+import { BURST_MS, burstOfWrites, burstUntil, type Pacing } from "./pacing.ts";
+import { failoverTimeoutMs, type PlanFacts, type Step, shuffled } from "./plan.ts";
 import { isInMemory, preparePlan } from "./plan-facts.ts";
+import { followPlan } from "./plan-run.ts";
 import { findStuckPod, missingReadyPods } from "./readiness.ts";
 import type { HistoryRecorder } from "./recorder.ts";
 import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts";
@@ -24,7 +26,6 @@ import type { Round } from "./rounds.ts";
 import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
 import { timeLimitMs } from "./time-limit.ts";
-import { writesContinue } from "./verdict.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
 import { OPENING_MS } from "./workload-run.ts";
 
@@ -34,6 +35,7 @@ export type FaultRunOptions = Pick<
   | "context"
   | "faults"
   | "rounds"
+  | "isFull"
   | "seed"
   | "timeoutMs"
   | "startTimeoutMs"
@@ -51,8 +53,6 @@ const QUIET_MS = 1000;
 const HOLD_AFTER_FAILOVER_MS = 500;
 /** The same in the default plan, for a fault that `outlastsClients`. */
 const PLAN_HOLD_IN_TIME_LIMITS = 1.5;
-/** The default plan's load runs at full speed for this long before each fault, and again once it is in force. */
-const BURST_MS = 300;
 const POLL_MS = 25;
 export const NO_FAILOVER = "a failover";
 /** Each question connects to all members, which may need the CPU time to start. */
@@ -60,7 +60,18 @@ const SETTLE_POLL_MS = 100;
 /** For conditions that ask the API server, such as the end of a rollout. */
 const API_POLL_MS = 200;
 
+export interface LoadUnderFaults extends Pick<Load, "burst" | "audit"> {
+  hasAnomaly(): boolean | Promise<boolean>;
+  hasOpened?(): boolean;
+}
+
 export class FaultRun {
+  /** When each fault was at work, with its preparations. */
+  readonly windows: FaultWindow[] = [];
+  /** The required classes of failure that the default plan could not test. */
+  missingClasses: readonly string[] = [];
+  /** Whether a fault is in force that the drill will undo. */
+  isFaultHeld = false;
   readonly data: DataWatch;
   readonly #admissions: Admissions;
   readonly #random: Random;
@@ -74,7 +85,10 @@ export class FaultRun {
   #plan: PlanFacts | undefined;
   /** Whether the volumes were copied. Otherwise only the fault `wipe` deletes a disk. */
   #hasCopy = false;
-  #load: Load | undefined;
+  readonly #impossible = new Set<FaultName>();
+  /** Whether too few writes have met the current fault. */
+  #lacksWrites = false;
+  #load: LoadUnderFaults | undefined;
   /** Number of pods when the system was last settled. */
   #podCount = 0;
   /** Tells the user what happens, under the title of the current fault. */
@@ -102,20 +116,22 @@ export class FaultRun {
   }
 
   /** Follows the default plan, or injects the named faults in a random order that the seed determines. */
-  async injectAll(load?: Load): Promise<void> {
+  async injectAll(load?: LoadUnderFaults): Promise<void> {
     const { faults: names, rounds = 1, report } = this.#options;
     this.#load = load;
     const loadStartedAt = Date.now();
     const hasWorkloads = Object.keys(this.#options.plugin.workloads ?? {}).length > 0;
     await this.#sleep(this.#plan && hasWorkloads ? OPENING_MS : QUIET_MS);
+    const pacing = this.#pacing();
+    if (pacing) await burstUntil(pacing, "the workloads' first operations", () => load?.hasOpened?.() ?? true);
     // Downtime counts from the last write before a fault, and slow clients have made none yet.
-    if (load) await this.#wait(() => this.#pendingWriteSince(0));
+    if (load) await this.#wait(() => pendingWriteSince(this.#recorder, 0));
     if (this.#plan) {
       const { context, plugin } = this.#options;
       this.#plan = { ...this.#plan, isInMemory: await isInMemory(context, plugin, this.#members, loadStartedAt) };
     }
     for (const [n, name] of shuffled(names, this.#random).entries())
-      await this.#runFault(name, this.#announce(name, n, names.length));
+      await this.#runFault({ fault: name }, this.#announce(name, n, names.length));
     for (let round = 0; this.#plan && round < rounds; round++) if (await this.#followPlan(this.#plan)) break;
     this.#log = report;
     await this.#sleep(QUIET_MS);
@@ -123,28 +139,35 @@ export class FaultRun {
 
   /** Resolves with whether it has stopped at an anomaly. */
   async #followPlan(facts: PlanFacts): Promise<boolean> {
-    const { earlier, endsAtMs } = this.#options;
-    const usual = defaultPlan(facts, this.#random);
-    const plan = earlier ? reordered(usual, earlier, this.#random) : usual;
-    const [startedAt, doneBefore] = [this.#recorder.now(), this.#reports.length];
-    for (const [n, step] of plan.entries()) {
-      if (this.#load?.hasAnomaly() || this.data.hasFindings || this.#reports.some(({ broken }) => broken?.length)) {
-        this.#options.report("an anomaly is proven, so the other faults are left out");
-        return true;
-      }
-      const { fault } = step;
-      if (isNeedless(step, this.#reports) || this.#skipped.some((each) => each.fault === fault)) continue;
-      const leftMs = endsAtMs === undefined ? undefined : endsAtMs - performance.now();
-      const [done, elapsedMs] = [this.#reports.slice(doneBefore), this.#recorder.now() - startedAt];
-      const reason = whySkipped(step, { done, elapsedMs, leftMs, earlier });
-      if (reason === undefined) {
-        this.#load?.burst(BURST_MS);
-        await this.#sleep(BURST_MS);
-        await this.#runFault(fault, this.#announce(fault, n, plan.length), step.holdMs);
+    const result = await followPlan(facts, {
+      ...this.#options,
+      ...{ random: this.#random, reports: this.#reports, skipped: this.#skipped, impossible: this.#impossible },
+      now: () => this.#recorder.now(),
+      hasAnomaly: async () =>
+        this.data.hasFindings ||
+        this.#reports.some(({ broken }) => broken?.length) ||
+        !!(await this.#load?.hasAnomaly()),
+      runStep: async (step, n, count) => {
+        await this.#runFault(step, this.#announce(step.fault, n, count));
         await this.#load?.audit();
-      } else if (this.#countOf(fault) === 0) this.#skipped.push({ fault, reason });
-    }
-    return false;
+      },
+    });
+    if (result === "anomaly") this.#options.report("an anomaly is proven, so the other faults are left out");
+    else this.missingClasses = result;
+    return result === "anomaly";
+  }
+
+  #pacing(): Pacing | undefined {
+    const [load, recorder, limitMs] = [this.#load, this.#recorder, this.#options.timeoutMs / 2];
+    return this.#plan && load && { load, recorder, limitMs, wait: (missing) => this.#wait(missing) };
+  }
+
+  /** In the default plan, takes at least `minMs`, and until enough writes are acknowledged. */
+  async #awaitWrites(minMs = 0): Promise<void> {
+    const pacing = this.#pacing();
+    if (!pacing) return;
+    const [hasEnough] = await Promise.all([burstOfWrites(pacing, this.#recorder.now()), this.#sleep(minMs)]);
+    this.#lacksWrites ||= !hasEnough;
   }
 
   #countOf(name: FaultName): number {
@@ -202,16 +225,19 @@ export class FaultRun {
   }
 
   reportsWithCurrent(): readonly FaultReport[] {
-    return this.#currentReport ? [...this.#reports, this.#currentReport()] : this.#reports;
+    return this.#currentReport ? [...this.#reports, { ...this.#currentReport(), isUnsettled: true }] : this.#reports;
   }
 
   get skipped(): readonly SkippedFault[] {
     return this.#skipped;
   }
 
-  async #runFault(name: FaultName, report: (line: string) => void, minHoldMs = 0): Promise<void> {
+  async #runFault(step: Step, report: (line: string) => void): Promise<void> {
+    const { fault: name, holdMs: minHoldMs = 0 } = step;
     // The default plan's timeout is short, and members that replay ballast take long to start.
     this.#timeoutMs = this.#options.timeoutMs * (this.#plan && faults[name].isSlow ? 2 : 1);
+    this.#lacksWrites = false;
+    await this.#awaitWrites(BURST_MS);
     // A busy machine may have caused an election since the last fault.
     await this.#wait(() => this.#terms.pendingReason());
     let termBefore = this.#terms.newest();
@@ -220,25 +246,32 @@ export class FaultRun {
       [termBefore, atMs] = [this.#terms.newest(), this.#recorder.now()];
     };
     const holdMs = Math.max(minHoldMs, this.#options.holdMs);
-    const input = { ...this.#inputOf(name, () => termBefore, report, markStart), holdMs };
+    const input = { ...this.#inputOf(step, () => termBefore, report, markStart), holdMs };
+    const window = openWindow(name, atMs, input.pod, input.plugin.container);
+    this.windows.push(window);
     let injection: Injection;
-    this.#currentReport = () => this.#reportOf(name, input, { how: "" }, atMs, termBefore);
+    const reportAs = ({ how, target = input.leader.name }: Injection): void => {
+      this.#currentReport = () => this.#reportOf(name, input, { how, target }, atMs, termBefore);
+    };
+    reportAs({ how: faults[name].summary });
     try {
-      injection = await this.#injectAndHeal(name, input, () => termBefore);
+      injection = await this.#injectAndHeal(name, input, () => termBefore, reportAs);
     } catch (error) {
       if (!isDrillError(error, "impossible")) throw error;
       this.#currentReport = undefined;
+      this.#impossible.add(name);
+      window.toMs = this.#recorder.now();
       this.#skipped.push({ fault: name, reason: error.message });
       report(skippedText("it", error.message));
       return this.#waitUntilSettled();
     }
-    this.#currentReport = () =>
-      this.#reportOf(name, input, { how: "", target: injection.target ?? input.leader.name }, atMs, termBefore);
     const healedAt = this.#recorder.now();
     const reportRecovery = async (): Promise<FaultReport> => {
       await this.#waitUntilSettled();
       // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
-      await this.#wait(() => this.#pendingWriteSince(Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)));
+      await this.#wait(() =>
+        pendingWriteSince(this.#recorder, Math.max(healedAt, this.#terms.after(termBefore)?.atMs ?? 0)),
+      );
       return this.#reportOf(name, input, injection, atMs, termBefore);
     };
     let faultReport = await reportRecovery();
@@ -249,6 +282,8 @@ export class FaultRun {
       if (this.#terms.after(termBefore)) faultReport = await reportRecovery();
     }
     this.#currentReport = undefined;
+    window.toMs = this.#recorder.now();
+    if (this.#lacksWrites) faultReport = { untried: `${name} with enough writes`, ...faultReport };
     const notes = [...(faultReport.notes ?? []), ...this.data.takeNotes()];
     const admitted = await this.#admissions.takeNew();
     const broken = [...(faultReport.broken ?? []), ...(faults[name].damagesDisk ? [] : admitted)];
@@ -257,55 +292,51 @@ export class FaultRun {
   }
 
   /** Injects a fault and undoes it. Rejects with `impossible` if the cluster does not support what the fault needs. */
-  async #injectAndHeal(name: FaultName, input: FaultInput, termBefore: () => number): Promise<Injection> {
+  async #injectAndHeal(
+    name: FaultName,
+    input: FaultInput,
+    termBefore: () => number,
+    onInjected: (injection: Injection) => void,
+  ): Promise<Injection> {
     const { endsTerm, minReplicas = 1 } = faults[name];
     const replicas = 1 + copiesOf(input.pod, input.pods()).length;
     if (replicas < minReplicas)
       throw new DrillError("impossible", `it needs ${minReplicas} replicas or more, and the workload has ${replicas}`);
     let injection = await faults[name].inject(input);
+    onInjected(injection);
+    this.isFaultHeld = injection.heal !== undefined;
     if (this.#plan) this.#load?.burst(BURST_MS);
     input.log(injection.how);
     const isLong = this.#plan && injection.outlastsClients;
     const afterFailoverMs = isLong ? PLAN_HOLD_IN_TIME_LIMITS * timeLimitMs(this.#members) : HOLD_AFTER_FAILOVER_MS;
+    const waiting = {
+      recorder: this.#recorder,
+      terms: this.#terms,
+      members: this.#members,
+      wait: this.#wait.bind(this),
+    };
     try {
-      if (endsTerm && !(await this.#awaitFailover(input, injection, termBefore())))
+      const hasFailedOver = endsTerm && (await awaitFailover(waiting, input, injection, termBefore()));
+      if (endsTerm && !hasFailedOver)
         injection = { ...injection, findings: () => ({ untried: `${NO_FAILOVER} under ${name}` }) };
       await injection.completed?.();
       // Only now can a deposed leader give an answer that is provably stale.
       if (this.#plan && endsTerm && injection.heal) this.#load?.burst(HOLD_AFTER_FAILOVER_MS);
-      if (injection.heal) await this.#sleep(injection.lasts ? input.holdMs : afterFailoverMs);
+      const holdMs = injection.lasts ? input.holdMs : afterFailoverMs;
+      if (injection.heal) await Promise.all([this.#sleep(holdMs), hasFailedOver && this.#awaitWrites()]);
     } finally {
+      this.isFaultHeld = false;
       await injection.heal?.();
     }
     return injection;
   }
 
-  /** Resolves with false if the default plan has kept the leader away for long enough, and nobody took over. */
-  async #awaitFailover(input: FaultInput, { isCut, heal }: Injection, termBefore: number): Promise<boolean> {
-    const since = this.#recorder.now();
-    // The embedded cluster refuses a partition that it can't enforce.
-    const isInDoubt = isCut && !(await isEmbeddedCluster(input.context));
-    const check = () => isInDoubt && this.#checkPartition(since);
-    const limitMs = heal && input.failoverTimeoutMs;
-    try {
-      await this.#waitForElection(input, termBefore, check, limitMs);
-      return true;
-    } catch (error) {
-      if (limitMs === undefined || !isDrillError(error, "not-settled")) throw error;
-      return false;
-    }
-  }
-
-  /** Throws if writes go on although the leader should be cut off. */
-  #checkPartition(since: number): void {
-    if (writesContinue(this.#recorder.writeTimes, since, this.#recorder.now()))
-      throw new DrillError(
-        "impossible",
-        "this cluster's network plug-in leaves open connections alone when a NetworkPolicy forbids them, so the leader was not cut off; use pause instead",
-      );
-  }
-
-  #inputOf(fault: FaultName, termBefore: () => number, log: FaultInput["log"], markStart: () => void): FaultInput {
+  #inputOf(
+    { fault, requiredFor }: Step,
+    termBefore: () => number,
+    log: FaultInput["log"],
+    markStart: () => void,
+  ): FaultInput {
     const { context, plugin, holdMs, timeoutMs, shardCounts, earlier } = this.#options;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
@@ -327,52 +358,27 @@ export class FaultRun {
       wait: (missing) => this.#wait(missing),
       shardCounts,
       pods: () => this.#members.pods(),
-      newLeaders: () => this.#leadersAfter(termBefore()),
+      newLeaders: () => leadersAfter(this.#terms, termBefore()),
       data: this.data,
       random: () => this.#random.next(),
       pause: (forMs) => this.#sleep(forMs),
       markStart,
       repetition: this.#countOf(fault) + (earlier?.counts[fault] ?? 0),
       burst: (forMs) => this.#load?.burst(forMs),
+      awaitWrites: () => this.#awaitWrites(),
+      skipsBackoff: this.#plan?.isEmbedded && (this.#plan.hasLongBackoff || this.#countOf("kill") > 0),
       settle: () => this.#waitUntilSettled(),
-      hasSuccessorWritten: () => !this.#pendingWriteSince(this.#terms.after(termBefore())?.atMs ?? Infinity),
-      failoverTimeoutMs: this.#plan && Math.min(timeoutMs, failoverTimeoutMs(this.#reports, fault)),
+      hasSuccessorWritten: () => !pendingWriteSince(this.#recorder, this.#terms.after(termBefore())?.atMs ?? Infinity),
+      failoverTimeoutMs:
+        this.#plan && Math.min(timeoutMs, failoverTimeoutMs(this.#reports, fault, requiredFor !== undefined)),
       log,
     };
   }
 
-  #leadersAfter(transitions: number): string[] {
-    const term = this.#terms.after(transitions);
-    return term ? [term.holder, ...this.#leadersAfter(term.transitions)] : [];
-  }
-
   #reportOf(fault: FaultName, { leader }: FaultInput, injection: Injection, atMs: number, termBefore: number) {
     const term = this.#terms.after(termBefore);
-    return faultReportOf(this.#recorder, { fault, formerLeader: leader.name, injection, atMs, term });
-  }
-
-  /**
-   * Waits for a write in the next term. A leader that restarts before the election timeout may go on without an
-   * election, so a write after its restart counts too.
-   */
-  #waitForElection(
-    { pod, leader, plugin }: FaultInput,
-    termBefore: number,
-    check: () => void,
-    timeoutMs?: number,
-  ): Promise<void> {
-    let restartedAt: number | undefined;
-    return this.#wait(() => {
-      check();
-      if (hasRestarted({ pod, container: plugin.container }, this.#members.pod(leader.name)))
-        restartedAt ??= this.#recorder.now();
-      const since = this.#terms.after(termBefore)?.atMs ?? restartedAt;
-      return since === undefined ? `another member to lead in place of ${leader.name}` : this.#pendingWriteSince(since);
-    }, timeoutMs);
-  }
-
-  #pendingWriteSince(since: number): string | undefined {
-    return this.#recorder.firstWriteSentAfter(since) === undefined ? "a write to be acknowledged" : undefined;
+    const preparedMs = atMs - (this.windows.at(-1)?.fromMs ?? atMs);
+    return faultReportOf(this.#recorder, { fault, formerLeader: leader.name, injection, atMs, preparedMs, term });
   }
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */

@@ -32,6 +32,7 @@ export type { MemberResult, Verification } from "@coracle/base/integrity";
 export { type VerifyOptions, type VerifyTarget, verifyMembers } from "@coracle/base/integrity";
 export type { ShardsReport, ShardsRule } from "@coracle/kube/shards";
 export type { Model } from "@coracle/sim";
+export { requireAcceptable } from "./accepted.ts";
 export type { Anomaly, AnomalyKind, Finding, WorkloadOperation } from "./anomalies/anomaly.ts";
 export type { DrillWorkload, Round, RoundPlan, Script, WorkloadClient, WorkloadInput } from "./client-workload.ts";
 export type { DrillContext, ExecResult, ScenarioContext } from "./context.ts";
@@ -49,6 +50,7 @@ export {
 } from "./deprecated.ts";
 export { type RunDrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
+export type { AllowedExit, ContainerExit } from "./exits/exits.ts";
 export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";
 export { injectedNames, injectedSpec } from "./faults/injected.ts";
@@ -57,6 +59,7 @@ export type { FaultReport } from "./faults/types.ts";
 export { undoFault } from "./faults/undo.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";
 export { junitOf, junitOfError } from "./junit.ts";
+export type { FailureStretch, Outage, Outages } from "./outages.ts";
 export { pageOf } from "./page.ts";
 export type {
   Access,

@@ -3,12 +3,11 @@
  * could not run or has no verdict is an `error`. What was not tried or not checked is `skipped`, and never passes.
  */
 import { untriedOf } from "./coverage.ts";
-import { evidenceText } from "./evidence.ts";
 import { escapeMarkup } from "./markup.ts";
-import { type DrillReport, verdictOf } from "./report.ts";
+import { acceptedName, type DrillReport, verdictOf } from "./report.ts";
 import { scenarioSummary } from "./scenarios/run.ts";
 import type { ScenarioReport } from "./scenarios/types.ts";
-import { summaryOf } from "./summary.ts";
+import { anomalyText, summaryOf } from "./summary.ts";
 import { uncoveredOf } from "./workload-report.ts";
 
 interface Problem {
@@ -49,9 +48,15 @@ const skippedCase = (name: string, message: string): TestCase => ({ name, proble
 function drillCases(report: DrillReport): TestCase[] {
   const { anomalies = [], skipped, durationMs } = report;
   const problem = problemOf(report);
-  const details = [...anomalies.map((anomaly) => evidenceText(report, anomaly)), verdictOf(report)].join("\n\n");
+  const details = [...anomalies.map((anomaly) => anomalyText(report, anomaly)), verdictOf(report)].join("\n\n");
   return [
     { name: VERDICT, durationMs, problem: problem && { ...problem, type: anomalies[0]?.kind, details } },
+    ...(report.accepted ?? []).map(
+      (anomaly): TestCase => ({
+        name: `accepted: ${acceptedName(anomaly)}`,
+        problem: { tag: "skipped", message: anomaly.sentence, details: anomalyText(report, anomaly) },
+      }),
+    ),
     ...untriedOf(report).map((name) =>
       skippedCase(name, skipped.find(({ fault }) => fault === name)?.reason ?? "not tested"),
     ),

@@ -1,15 +1,19 @@
 /** The load generator: concurrent clients that keep sending operations during faults, and record each outcome. */
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import { checkLinearizable, type Operation, operationsByKey, Random } from "@coracle/sim";
+import { type Operation, Random } from "@coracle/sim";
+import { isAccepted } from "./accepted.ts";
 import { READER } from "./anomalies/anomaly.ts";
+import { MAX_QUICK_STEPS } from "./check-key.ts";
 import { DrillError } from "./errors.ts";
 import { createNames } from "./names.ts";
+import { FailureLog, type FailureStretch } from "./outages.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillClient, DrillPlugin, OperationKind, Outcome } from "./plugin.ts";
 import { isCounter } from "./plugin.ts";
 import type { HistoryRecorder } from "./recorder.ts";
-import { backoffMs, crowdFactor, lightPauseMs } from "./time-limit.ts";
+import { AdaptiveLimit, backoffMs, crowdFactor, lightPauseMs } from "./time-limit.ts";
+import { checkHistory } from "./verdict.ts";
 
 /** Think time between a client's operations. It leaves CPU time to the system, and keeps histories checkable. */
 const THINK_MS = 4;
@@ -24,9 +28,10 @@ const RECENT_WRITES = 8;
 const SAMPLE_KEYS = 100;
 /** A slow member gets through fewer of them. */
 const SAMPLE_TIMEOUT_MS = 15_000;
-/** The limits of an audit between two faults. */
+/** The limits of an audit between two faults. A slow leader gets more time, but one that fails does not. */
 const AUDIT_KEYS = 50;
-const AUDIT_MS = 1000;
+const AUDIT_MS = 15_000;
+const MAX_AUDIT_FAILURES = 2;
 const READ_BACK_TIMEOUT_MS = 60_000;
 /** The round trip is measured by this many clients at most. Each may have to try some members first. */
 const MAX_MEASURING_CLIENTS = 16;
@@ -48,6 +53,10 @@ export interface LoadOptions<State, In, Out> {
   readonly prefix: string;
   /** Clients then work at full speed only during a `burst`. */
   readonly isLight?: boolean;
+  /** The kinds of anomaly that `hasAnomaly` passes over. */
+  readonly accept?: readonly string[] | undefined;
+  /** Whether a fault keeps a member away. Time limits don't grow then, or clients would find its successor late. */
+  isFaultHeld?(): boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -59,6 +68,7 @@ export interface Load {
   audit(): Promise<void>;
   /** Whether the history is not linearizable, however the operations in flight end. Checks only keys with new ones. */
   hasAnomaly(): boolean;
+  failures(): FailureStretch[];
   /** Stops every client after its current operation. */
   stop(): Promise<void>;
 }
@@ -78,6 +88,8 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
   const seenEarly = new Set<Operation<In, Out>>();
   const stopping = new AbortController();
   setMaxListeners(0, stopping.signal);
+  const failureLog = new FailureLog();
+  const limit = new AdaptiveLimit(options.access);
   let burstEndsAt = 0;
   let checkedCount = 0;
   const isBursting = (): boolean => recorder.now() < burstEndsAt;
@@ -86,6 +98,11 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
     if (isWrite) writtenKeys.push(call.key);
     for (const write of writesInFlight)
       if (write.key === call.key && Object.values(write.input ?? {}).includes(output)) seenEarly.add(write);
+  };
+  const noteOutcome = (calledAt: number, outcome: Outcome<Out>): void => {
+    if (outcome.kind !== "done") failureLog.add(recorder.now(), outcome.reason, recorder.writeTimes.at(-1));
+    if (outcome.kind === "done" || options.isFaultHeld?.()) limit.noteAnswer(calledAt, recorder.now());
+    else limit.noteFailure(calledAt, recorder.now());
   };
   const run = async ({ id, member, connect, next, thinkMs }: Role<In, Out>, clientRandom: Random): Promise<void> => {
     const client = connect();
@@ -98,6 +115,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         const outcome = await client.perform(key, input);
         writesInFlight.delete(call);
         if (outcome.kind === "done") noteAnswer(call, isWrite, outcome.output);
+        if (member === undefined) noteOutcome(call.calledAt, outcome);
         if (member === undefined) recorder.record(call, isWrite, outcome);
         else if (outcome.kind === "done") recorder.record(call, isWrite, { ...outcome, member });
         // A follower may always turn these clients away, so their failures are no sign of an outage.
@@ -125,11 +143,12 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
     hasAnomaly() {
       const keys = new Set(recorder.history.slice(checkedCount).map(({ key }) => key));
       checkedCount = recorder.history.length;
-      const histories = operationsByKey([...recorder.history, ...writesInFlight].filter(({ key }) => keys.has(key)));
-      return [...histories.values()].some(
-        (history) => !checkLinearizable(plugin.simplify?.(history) ?? history, plugin.model).isLinearizable,
-      );
+      const history = [...recorder.history, ...writesInFlight].filter(({ key }) => keys.has(key));
+      const { lastWrites, refusedWrites } = recorder;
+      const { anomalies } = checkHistory(history, plugin, lastWrites, refusedWrites, { maxSteps: MAX_QUICK_STEPS });
+      return anomalies.some((anomaly) => !isAccepted(anomaly, options.accept));
     },
+    failures: () => failureLog.stretches(),
     stop: async () => {
       stopping.abort();
       for (const result of await running) if (result.status === "rejected") throw result.reason;
@@ -295,10 +314,12 @@ async function auditLeader<State, In, Out>({ plugin, access, recorder }: LoadOpt
   if (!client) return;
   const endsAt = recorder.now() + AUDIT_MS;
   try {
+    let failures = 0;
     for (const [n, key] of sampleOf([...recorder.lastWrites.keys()], AUDIT_KEYS).entries()) {
       const call = { client: "audit", member, key, input: plugin.readBack, calledAt: recorder.now() };
       if (call.calledAt > endsAt) return;
       const outcome = await client.perform(key, call.input);
+      if (outcome.kind !== "done" && ++failures === MAX_AUDIT_FAILURES) return;
       if (outcome.kind !== "done") continue;
       recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
       // The first call includes the connection.

@@ -9,6 +9,8 @@ import { watchCollection } from "./watch.ts";
 export interface Members extends Access {
   pod(name: string): Pod | undefined;
   pods(): readonly Pod[];
+  /** Called with each new state of a pod, also the last one of a deleted pod. */
+  onChange?: (pod: Pod) => void;
   stop(): void;
 }
 
@@ -20,12 +22,15 @@ export async function followMembers(context: DrillContext, port: number): Promis
     .join(",");
   const { kube, namespace } = context;
   const isMember = (pod: Pod): boolean => context.isMember?.(pod) ?? true;
+  let members: Members | undefined;
   const stop = await watchCollection(kube, resources.pods, { namespace, labelSelector }, (event) => {
     if (event.type === "replaced") {
       pods.clear();
       for (const pod of event.objects.filter(isMember)) pods.set(nameOf(pod), pod);
     } else if (event.type === "deleted" || !isMember(event.object)) pods.delete(nameOf(event.object));
     else pods.set(nameOf(event.object), event.object);
+    for (const pod of event.type === "replaced" ? event.objects : [event.object])
+      if (isMember(pod)) members?.onChange?.(pod);
   });
   const member = (pod: Pod): Member[] => {
     const { name = "" } = pod.metadata ?? {};
@@ -35,13 +40,14 @@ export async function followMembers(context: DrillContext, port: number): Promis
     const reached = context.reach({ name, address }, port);
     return [{ name, ...reached, servesTls: servesTls(pod, port), aliases, shard: shardOfPod(pod) }];
   };
-  return {
+  members = {
     members: () => [...pods.values()].flatMap(member),
     pod: (name) => pods.get(name),
     pods: () => [...pods.values()],
     secret: createSecretCache(context),
     stop,
   };
+  return members;
 }
 
 /**

@@ -1,11 +1,11 @@
 /**
  * Decides which faults a drill injects if it is given none, and when it leaves one out. Pure.
  *
- * The order matters, because a slow machine runs out of time. First come the faults that restart no member, and so take
- * seconds. Then come two that combine most of what can happen to disks, and last those that add the least to these.
+ * The required faults come first, and run however long they take: a partition, a pause, a crash and a power loss. So a
+ * pass means the same on every machine. The others run while there is time, and those that add the least come last.
  */
 import type { Random } from "@coracle/sim";
-import { type EarlierRounds, isFailover } from "./coverage.ts";
+import { type EarlierRounds, hasTested, isFailover, type RequiredClass } from "./coverage.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { RUN_ANYWAY } from "./report.ts";
@@ -37,6 +37,8 @@ export interface PlanFacts {
 
 export interface Step {
   readonly fault: FaultName;
+  /** It runs however late it is, and there is no pass unless this class of failure was tested. */
+  readonly requiredFor?: RequiredClass;
   /** Why it must not run here. */
   readonly refusal?: string | undefined;
   /** It stands in for these faults, and runs only if none of them has. */
@@ -74,11 +76,16 @@ const COSTS: Readonly<Partial<Record<FaultName, number>>> = {
 
 const costOf = ({ fault }: { readonly fault: FaultName }): number => COSTS[fault] ?? 1;
 
+const PARTITION = { requiredFor: "network partitions" } as const;
+const PAUSE = { requiredFor: "process pauses" } as const;
+const CRASH = { requiredFor: "crashes" } as const;
+const POWER_LOSS = { requiredFor: "loss of unsynced writes" } as const;
+
 export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const { isEmbedded, replicas, dataOutlives, whyNoCopy } = facts;
   // Replicas are no protection: a leader that is back at once, and empty, may make them drop their data too.
   const inMemory = whyInMemory(facts);
-  const kill: Step[] = isEmbedded && facts.hasLongBackoff ? [] : [{ fault: "kill", refusal: inMemory }];
+  const kill: Step = { fault: "kill", refusal: inMemory, ...CRASH };
   // An emptyDir may be mere scratch space, of a service that relies on its replicas' memory.
   const noClaim = dataOutlives === "pod" ? inMemory : "the pods have no PVC, so it might erase their data";
   const risky = (fault: FaultName, rest: Partial<Step> = {}): Step => ({
@@ -87,11 +94,11 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
     ...rest,
   });
   // Writes behind a torn record are lost only at the next start, which must come before the log is compacted.
-  const outages: Step[] = isEmbedded ? [risky("power-loss"), risky("reboot")] : [];
-  if (replicas === 1) return [...kill, ...outages, ...outages];
+  const outages: Step[] = isEmbedded ? [risky("power-loss", POWER_LOSS), risky("reboot", CRASH)] : [];
+  if (replicas === 1) return [kill, ...outages, ...outages];
   if (!isEmbedded) {
-    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal: noClaim };
-    return [{ fault: "partition" }, { fault: "pause" }, deletion, ...kill];
+    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal: noClaim, ...CRASH };
+    return [{ fault: "partition", ...PARTITION }, { fault: "pause", ...PAUSE }, deletion, kill];
   }
   const needsFailover = true;
   const ofThree = (step: Step): Step[] => (replicas > 2 ? [step] : []);
@@ -111,21 +118,21 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
     // Every increment without an answer can hide one that was applied twice, and a failover leaves many.
     ...(facts.isCounter ? [stall] : []),
     // Among five, a leader that is alone can't show that it takes two members for a majority.
-    ...(replicas >= 5 ? [{ fault: "minority" } as const] : []),
-    { fault: "partition", insteadOf: ["minority"] },
-    { fault: "pause-partition" },
-    { fault: "pause", insteadOf: ["pause-partition"] },
+    ...(replicas >= 5 ? [{ fault: "minority", ...PARTITION } as const] : []),
+    { fault: "partition", insteadOf: ["minority"], ...PARTITION },
+    { fault: "pause-partition", ...PAUSE },
+    { fault: "pause", insteadOf: ["pause-partition"], ...PAUSE },
+    kill,
+    // All members restart before the followers lose power, which then meets files that were opened again.
+    risky("power-loss", POWER_LOSS),
+    ...ofThree(risky("power-loss-failover", { needsFailover, ...POWER_LOSS })),
+    risky("reboot", { insteadOf: ["power-loss-failover"], ...CRASH }),
     { fault: "flaky-links" },
     { fault: "slow-link" },
     ...cutLink,
-    // All members restart before the followers lose power, which then meets files that were opened again.
     ...(facts.hasSnapshots ? ofThree(risky("snapshot")) : []),
-    risky("power-loss", { insteadOf: ["snapshot"] }),
-    ...ofThree(risky("power-loss-failover", { needsFailover })),
-    risky("reboot", { insteadOf: ["snapshot", "power-loss-failover"] }),
     ...ofThree(risky("election-crash", { needsFailover })),
     ...shuffled<Step>([{ fault: "clock-partition", needsFailover }, ...lagging, ...switchover], random),
-    ...kill,
     ...shuffled<Step>([...cutLink, ...lagging, ...wipe, stall, clockBack], random),
     // By now even a service without ballast may have snapshots. This makes every member load its own.
     risky("reboot"),
@@ -159,25 +166,44 @@ export interface RoundProgress {
   readonly elapsedMs: number;
   /** What remains of a drill with a duration. */
   readonly leftMs?: number | undefined;
+  /** Set if the whole plan is to run, however long it takes. */
+  readonly isFull?: boolean | undefined;
   readonly earlier?: Pick<EarlierRounds, "failovers"> | undefined;
 }
 
 /** Why a step is skipped after the faults so far; undefined if it runs. A round's first fault always has the time. */
-export function whySkipped(step: Step, { done, elapsedMs, leftMs, earlier }: RoundProgress): string | undefined {
+export function whySkipped(
+  step: Step,
+  { done, elapsedMs, leftMs, earlier, isFull }: RoundProgress,
+): string | undefined {
   const advice = `${RUN_ANYWAY} ${step.fault}`;
   if (step.refusal !== undefined) return `${step.refusal}. ${advice}`;
   if (step.needsFailover && !earlier?.failovers && !done.some(isFailover))
     return "no other member has taken over under simpler faults";
-  if (done.length === 0) return undefined;
+  // In a drill with a duration, the first round has run these.
+  if (done.length === 0 || (!earlier && (isFull || step.requiredFor))) return undefined;
   const expectedMs = (costOf(step) * elapsedMs) / done.reduce((sum, report) => sum + costOf(report), 0);
-  if (expectedMs <= Math.min(BUDGET_MS - elapsedMs, leftMs ?? Infinity)) return undefined;
+  if (expectedMs <= Math.min(isFull ? Infinity : BUDGET_MS - elapsedMs, leftMs ?? Infinity)) return undefined;
   return `${leftMs === undefined ? "the drill would take more than two minutes" : "the time was up"}. ${advice}`;
 }
 
+/** One step for each required class that applies here, and that no fault has tested with its full effect. */
+export function missingSteps(
+  plan: readonly Step[],
+  run: Parameters<typeof hasTested>[0],
+  impossible: ReadonlySet<FaultName>,
+): Step[] {
+  const open = plan.filter(
+    ({ fault, requiredFor, refusal }) =>
+      requiredFor && refusal === undefined && !impossible.has(fault) && !hasTested(run, requiredFor),
+  );
+  return open.filter((step) => step === open.find(({ requiredFor }) => requiredFor === step.requiredFor));
+}
+
 /** How long the leader stays away if nobody takes over. A service may rightly refuse to promote a member that lags. */
-export function failoverTimeoutMs(done: readonly FaultReport[], next: FaultName): number {
+export function failoverTimeoutMs(done: readonly FaultReport[], next: FaultName, isRequired = false): number {
   const times = done.filter(isFailover).map(({ firstWriteMs = 0 }) => 2 * firstWriteMs);
-  if (times.length === 0 || faults[next].isSlow) return FIRST_FAILOVER_TIMEOUT_MS;
+  if (times.length === 0 || isRequired || faults[next].isSlow) return FIRST_FAILOVER_TIMEOUT_MS;
   return Math.min(FIRST_FAILOVER_TIMEOUT_MS, Math.max(MIN_FAILOVER_TIMEOUT_MS, ...times));
 }
 

@@ -7,6 +7,7 @@
 import type { ShardsRule } from "@coracle/kube/shards";
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { DrillWorkload } from "./client-workload.ts";
+import type { AllowedExit } from "./exits/exits.ts";
 import type { HeavyRequest } from "./heavy.ts";
 import type { Increment } from "./shards/owners.ts";
 
@@ -43,6 +44,8 @@ export interface Access {
   claimsToLead?(member: string): Promise<boolean>;
   /** How long a new connection and a read take, as measured before and between the faults. See `timeLimitMs`. */
   roundTripMs?: number | undefined;
+  /** Set while all calls time out: no time limit is shorter. See `timeLimitMs`. */
+  raisedLimitMs?: number | undefined;
   /** Known once the load begins. */
   service?: ServiceRoute | undefined;
   /** Reads a key of a Secret in the system's namespace, as text; undefined if there is none. */
@@ -175,6 +178,8 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * whose empty members rejoin unaided.
    */
   readonly allowWipe?: boolean | undefined;
+  /** The exits that members make on purpose. Any other that no fault has caused is an anomaly. */
+  readonly allowExits?: readonly AllowedExit[] | undefined;
   /** Lets the default plan cut the power also where the volumes can't be copied first. It then deletes no disk. */
   readonly isCrashSafe?: boolean | undefined;
   /** Returns the process id of a member's server, as seen inside its pod. Real clusters need it for signals. */

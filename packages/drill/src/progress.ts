@@ -3,6 +3,7 @@ import type { FaultRun } from "./fault-run.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { HistoryRecorder, TimeSlice } from "./recorder.ts";
 import type { TermTracker } from "./terms.ts";
+import type { CheckOptions } from "./verdict.ts";
 
 export interface DrillProgress {
   /** Milliseconds since the start of the drill. */
@@ -34,5 +35,17 @@ export function followProgress(
   return () => {
     clearInterval(timer);
     report();
+  };
+}
+
+const CHECK_PERIOD_MS = 3000;
+
+/** Reports a line every few seconds while a history is checked. */
+export function checkProgress(report: (line: string) => void): NonNullable<CheckOptions["onProgress"]> {
+  let reportedAt = performance.now();
+  return ({ key, keys, steps }) => {
+    if (performance.now() - reportedAt < CHECK_PERIOD_MS) return;
+    reportedAt = performance.now();
+    report(`checking key ${key} of ${keys}${steps > 0 ? `: ${steps.toLocaleString("en")} steps so far` : ""}`);
   };
 }

@@ -2,10 +2,13 @@
  * The result of a drill (a fault-injection test), which is written as JSON and shown as a page and in the terminal.
  * Times are milliseconds; `atMs` counts from the start of the drill.
  */
+import { isAccepted } from "./accepted.ts";
 import { type Anomaly, anomalyName, type Finding, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
 import { type EarlierRounds, failoversOf, skippedOf, tallyOf, untriedOf } from "./coverage.ts";
+import { type ContainerExit, exitSentence } from "./exits/exits.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
+import { type FailureStretch, type Outages, outageSentences } from "./outages.ts";
 import type { OperationCounts, TimeSlice } from "./recorder.ts";
 import { type Comparison, comparisonSentence } from "./storage/comparison.ts";
 import { idleWorkloadsText, type WorkloadReport, workloadViolations } from "./workload-report.ts";
@@ -40,7 +43,10 @@ export interface DrillReport {
   readonly seed: number;
   readonly clients: number;
   readonly mix: Readonly<Record<string, number>>;
+  /** Each from its injection on. The last one may be `isUnsettled`. */
   readonly faults: readonly FaultReport[];
+  /** The classes of failure that apply and are required, but that no fault has tested. There is no pass then. */
+  readonly missingClasses?: readonly string[];
   readonly skipped: readonly SkippedFault[];
   /** In a drill with a duration, the report is of the last round, and this sums up the others. */
   readonly earlier?: EarlierRounds | undefined;
@@ -48,6 +54,16 @@ export interface DrillReport {
   readonly operations: Readonly<OperationCounts>;
   /** What went wrong, by name and with its evidence; the most telling first. Older reports lack it. */
   readonly anomalies?: readonly Anomaly[];
+  /** What the user has accepted: kinds of anomaly, and commands. */
+  readonly accept?: readonly string[];
+  /** The anomalies that `accept` names. They are not among `anomalies`, and break no guarantee. */
+  readonly accepted?: readonly Anomaly[];
+  /** The exits of containers that no fault has caused. Older reports lack them. */
+  readonly exits?: readonly ContainerExit[];
+  /** The longest times without an acknowledged write. Older reports lack them. */
+  readonly outages?: Outages;
+  /** What the clients were told, for each stretch of failures. Older reports lack it. */
+  readonly failures?: readonly FailureStretch[];
   /** What the verdict says nothing about: "failover", skipped faults, and classes of failure. Older reports lack it. */
   readonly untried?: readonly string[];
   /** What each workload has covered and found. Older reports lack it. */
@@ -58,7 +74,10 @@ export interface DrillReport {
   readonly lostWrites?: readonly LostWrite[];
   /** Keys that could not be read back. */
   readonly unread: readonly string[];
+  /** False only if that is proven. */
   readonly isLinearizable: boolean;
+  /** The keys whose check for linearizability has reached its limit. There is no pass then. */
+  readonly undecided?: readonly string[];
   /**
    * The shortest non-linearizable prefix of any key's history; empty if there is none. In JSON, `returnedAt` is null
    * for a call that never returned.
@@ -88,12 +107,48 @@ export function concludeReport(facts: DrillFacts): DrillReport {
     ...named("damaged-data", comparison?.unexplained),
     ...named("did-not-recover", gaveUp === undefined ? unreadSentences(unread) : [gaveUp]),
   ]);
+  const ofWorkloads = facts.workloads ?? [];
+  const found = [...anomalies, ...exitAnomalies(facts.exits)];
+  const isKnown = (anomaly: Anomaly): boolean => isAccepted(anomaly, facts.accept);
+  const accepted = firstOfEach([
+    ...(facts.earlier?.accepted ?? []),
+    ...found.filter(isKnown),
+    ...ofWorkloads.flatMap((workload) => workload.accepted ?? []),
+  ]);
+  const noVerdict = facts.noVerdict ?? whyInconclusive(facts);
   return {
     ...facts,
-    anomalies: [...anomalies, ...(facts.workloads ?? []).flatMap((workload) => workload.anomalies), ...others],
+    anomalies: [
+      ...anomalies,
+      ...ofWorkloads.flatMap((workload) => workload.anomalies),
+      ...exitAnomalies(facts.exits),
+      ...others,
+    ].filter((anomaly) => !isKnown(anomaly)),
+    ...(accepted.length > 0 && { accepted }),
+    ...(noVerdict !== undefined && { noVerdict }),
     untried: untriedOf(facts),
     broken: violatedGuarantees(facts),
   };
+}
+
+const firstOfEach = (anomalies: readonly Anomaly[]): Anomaly[] =>
+  anomalies.filter(
+    (each) => each === anomalies.find(({ kind, workload }) => kind === each.kind && workload === each.workload),
+  );
+
+export const exitAnomalies = (exits: readonly ContainerExit[] = []): Anomaly[] =>
+  rankAnomalies(
+    exits
+      .filter(({ isAllowed }) => !isAllowed)
+      .map((exit) => ({ kind: "unexpected-exit", sentence: exitSentence(exit), operations: [], log: exit.log })),
+  );
+
+function whyInconclusive({ missingClasses = [], undecided = [] }: DrillFacts): string | undefined {
+  if (missingClasses.length > 0)
+    return `A pass needs a test of ${missingClasses.join(" and of ")}, but no such fault took full effect. Drill again with a longer --timeout, or on a machine that is less busy.`;
+  if (undecided.length === 0) return undefined;
+  const keys = undecided.length === 1 ? "the key" : `${undecided.length} keys, such as`;
+  return `The check for linearizability reached its limit on ${keys} ${undecided[0]}: too many operations were under way at once. Drill again with fewer --clients.`;
 }
 
 export const unreadSentences = (unread: readonly string[]): string[] =>
@@ -102,19 +157,21 @@ export const unreadSentences = (unread: readonly string[]): string[] =>
 /** Checks what must hold in every drill. */
 export function violatedGuarantees(report: DrillFacts): string[] {
   const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
-  const names = report.anomalies
-    ?.filter(({ kind }) => kind !== "not-linearizable")
-    .map(({ kind }) => anomalyName(kind));
+  const isOpen = (kind: Finding["kind"]): boolean => !isAccepted({ kind, sentence: "", operations: [] }, report.accept);
+  const open = report.anomalies?.filter(({ kind }) => isOpen(kind));
+  const areAllAccepted = open?.length === 0 && open.length !== report.anomalies?.length;
+  const names = open?.filter(({ kind }) => kind !== "not-linearizable").map(({ kind }) => anomalyName(kind));
   const found = names?.length ? ` Found: ${names.join(", ")}.` : "";
   return [
-    ...(lost.length > 0
+    ...(lost.length > 0 && isOpen("lost-write")
       ? [
           `Acknowledged writes are lost on ${lost.length === 1 ? "the key" : `${lost.length} keys, such as`} ${lost[0]}.`,
         ]
       : []),
     ...unreadSentences(unread),
-    ...(isLinearizable ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.${found}`]),
+    ...(isLinearizable || areAllAccepted ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.${found}`]),
     ...workloadViolations(report.workloads),
+    ...(isOpen("unexpected-exit") ? exitAnomalies(report.exits) : []).map(({ sentence }) => sentence),
     ...faults.flatMap(({ fault, broken = [] }) => broken.map((violation) => `Under ${fault}: ${violation}`)),
     ...(report.comparison?.unexplained ?? []),
     ...(gaveUp === undefined ? [] : [`The drill gave up: ${gaveUp}`]),
@@ -139,6 +196,9 @@ export const RUN_ANYWAY = "To run it anyway: --fault";
 export const skippedText = (fault: string, reason: string): string =>
   `${fault} ${reason.includes(RUN_ANYWAY) ? "was skipped" : "can't take effect here"}: ${reason}`;
 
+export const acceptedName = ({ kind, workload }: Anomaly): string =>
+  `${anomalyName(kind)}${workload ? ` in ${workload}` : ""}`;
+
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {
   const { broken, noVerdict, comparison } = report;
@@ -146,9 +206,12 @@ export function verdictOf(report: DrillReport): string {
   if (noVerdict !== undefined) return `No verdict. ${noVerdict}`;
   const compared = comparison ? ` ${comparisonSentence(comparison)}` : "";
   const limit = failoversOf(report) > 0 ? "" : " But no failover took place, so none is shown to be safe.";
-  const { operations, rounds } = tallyOf(report);
-  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}`;
+  const { operations, rounds, outages } = tallyOf(report);
+  const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}${outageSentences(outages)}`;
   const untried = skippedOf(report).join(", ");
+  const accepted = report.accepted?.map(acceptedName).join(", ");
+  if (accepted)
+    return `${untried && `Not tried: ${untried}. `}Accepted: ${accepted}. Every other promise held${untried && " under the other faults"}. ${checked}`;
   return untried
     ? `Not tried: ${untried}. Under the other faults every promise held. ${checked}`
     : `Every promise held. ${checked}`;

@@ -1,8 +1,11 @@
 /** Formats a drill's report as lines for the terminal. */
 import { columns } from "@coracle/base/cli";
+import type { Anomaly } from "./anomalies/anomaly.ts";
 import { coverageOf, isFailover, tallyOf, targetText, withoutFailover } from "./coverage.ts";
 import { evidenceText, sinceFaultText } from "./evidence.ts";
+import { exitSentence } from "./exits/exits.ts";
 import type { FaultReport } from "./faults/types.ts";
+import type { FailureStretch } from "./outages.ts";
 import { peakMemoryText } from "./peak-memory.ts";
 import { type DrillReport, type LostWrite, skippedText, verdictOf } from "./report.ts";
 import { comparisonText } from "./storage/comparison.ts";
@@ -15,7 +18,8 @@ export function summaryOf(report: DrillReport): string {
   const { operations } = tallyOf(report);
   const acknowledged = `${operations.writes} writes and ${operations.reads} reads acknowledged`;
   return [
-    ...anomalies.flatMap((anomaly) => [evidenceText(report, anomaly), ""]),
+    ...anomalies.flatMap((anomaly) => [anomalyText(report, anomaly), ""]),
+    ...(report.accepted ?? []).flatMap((anomaly) => [anomalyText(report, anomaly).replace("ANOMALY", "ACCEPTED"), ""]),
     faults.length === 0
       ? "No fault was completed."
       : columns([
@@ -24,6 +28,7 @@ export function summaryOf(report: DrillReport): string {
         ]),
     ...skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
+    ...allowedExitLines(report),
     ...(report.note === undefined ? [] : [report.note]),
     ...faults.flatMap(heavyLines),
     ...faults.flatMap(({ notes }) => (notes ? ["", ...notes] : [])),
@@ -37,11 +42,39 @@ export function summaryOf(report: DrillReport): string {
         `Downtime       ${fault} x${count}: p50 ${formatMs(p50Ms)}, p99 ${formatMs(p99Ms)}, longest ${formatMs(maxMs)}`,
     ),
     ...limitsOfPass(report).map(([title, text]) => `${title.padEnd(14)} ${text}`),
+    ...errorLines(report),
     ...lostLines(report),
-    ...(isExplained(report) ? [] : historyLines(report)),
+    ...(isExplained(report) || report.broken.length === 0 ? [] : historyLines(report)),
     "",
     verdictOf(report),
   ].join("\n");
+}
+
+/** Its evidence, or the end of a container's log. */
+export const anomalyText = (report: DrillReport, anomaly: Anomaly): string =>
+  [evidenceText(report, anomaly), ...(anomaly.log ?? []).map((line) => `  | ${line}`)].join("\n");
+
+export const allowedExitLines = ({ exits = [] }: DrillReport): string[] =>
+  exits.filter(({ isAllowed }) => isAllowed).map((exit) => `${exitSentence(exit)} That is allowed.`);
+
+export const FAILURES_HEAD = ["Calls failed from", "For", "Count", "Commonest errors"];
+
+export const failureCells = (report: DrillReport, { fromMs, toMs, count, errors }: FailureStretch): string[] => [
+  sinceFaultText(report, fromMs),
+  formatMs(toMs - fromMs),
+  String(count),
+  errors.map((error) => `${error.reason} (${error.count})`).join("; "),
+];
+
+/** The terminal shows only the errors of an outage that no fault explains, or that never ended. */
+function errorLines(report: DrillReport): string[] {
+  const { failures = [], outages: { unexplained } = {}, gaveUp } = report;
+  const isUnexplained = ({ fromMs, toMs }: FailureStretch) =>
+    unexplained && fromMs <= unexplained.fromMs + unexplained.durationMs && toMs >= unexplained.fromMs;
+  const rows = failures
+    .filter((each) => isUnexplained(each) || (gaveUp !== undefined && each === failures.at(-1)))
+    .map((each) => failureCells(report, each));
+  return rows.length === 0 ? [] : ["", columns([FAILURES_HEAD.map((title) => title.toUpperCase()), ...rows])];
 }
 
 export const limitsOfPass = (report: DrillReport): ReturnType<typeof coverageOf> =>
@@ -62,7 +95,7 @@ export const faultTimes = (fault: FaultReport): string[] =>
     isFailover(fault) ? fault.electedMs : undefined,
     fault.firstWriteMs,
     fault.downtimeMs,
-    fault.recoveredMs,
+    fault.isUnsettled ? undefined : fault.recoveredMs,
   ].map(formatMs);
 
 const row = (fault: FaultReport): string[] => [fault.fault, targetText(fault), ...faultTimes(fault)];
@@ -84,8 +117,9 @@ export function lostCount({ gaveUp, noVerdict, lost, lostWrites }: DrillReport):
   return length === 0 && (gaveUp ?? noVerdict) !== undefined ? "not checked" : String(length);
 }
 
-export function linearizableText({ gaveUp, noVerdict, isLinearizable }: DrillReport): string {
+export function linearizableText({ gaveUp, noVerdict, isLinearizable, undecided }: DrillReport): string {
   if (!isLinearizable) return "NO";
+  if (undecided) return "not decided";
   return (gaveUp ?? noVerdict) === undefined ? "yes" : "as far as the drill got";
 }
 

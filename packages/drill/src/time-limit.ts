@@ -1,7 +1,7 @@
 /** How long a drill's clients wait, and how long they pause after failures. Both follow the measured round trip. Pure. */
 import type { Access } from "./plugin.ts";
 
-type Measured = Pick<Access, "roundTripMs">;
+type Measured = Pick<Access, "roundTripMs" | "raisedLimitMs">;
 
 /** Assumed until it is measured. A forwarded port and a TLS handshake may take seconds. */
 export const UNMEASURED_ROUND_TRIP_MS = 5000;
@@ -15,8 +15,48 @@ const BACKOFF_PER_FAILURE_MS = 5;
 const OUTAGE_BACKOFF_MS = 1000;
 
 /** The time limit of a call, including its connection. Ask again for each, since the round trip changes. */
-export const timeLimitMs = ({ roundTripMs = 0 }: Measured, atLeastMs = 1000): number =>
-  Math.max(atLeastMs, Math.min(MAX_LIMIT_MS, Math.ceil(ROUND_TRIPS_PER_LIMIT * roundTripMs)));
+export const timeLimitMs = ({ roundTripMs = 0, raisedLimitMs = 0 }: Measured, atLeastMs = 1000): number =>
+  Math.max(atLeastMs, raisedLimitMs, Math.min(MAX_LIMIT_MS, Math.ceil(ROUND_TRIPS_PER_LIMIT * roundTripMs)));
+
+/** A failover that is over by then needs no longer limits. */
+const SILENCE_MS = 3000;
+/** Timers are not exact. */
+const TIMED_OUT_SHARE = 0.9;
+
+/**
+ * Doubles the time limit while all calls time out, and halves it again while answers are quick. A starved server accepts
+ * connections later than impatient clients give them up, so it would serve only those that have left.
+ */
+export class AdaptiveLimit {
+  readonly #access: Measured;
+  #answeredAt = 0;
+  #changedAt = 0;
+
+  constructor(access: Measured) {
+    this.#access = access;
+  }
+
+  noteAnswer(calledAt: number, now: number): void {
+    const { raisedLimitMs } = this.#access;
+    this.#answeredAt = now;
+    if (raisedLimitMs === undefined) return;
+    if (now - calledAt > raisedLimitMs / 4) this.#changedAt = now;
+    if (now - this.#changedAt < SILENCE_MS) return;
+    const usualMs = timeLimitMs({ roundTripMs: this.#access.roundTripMs });
+    this.#change(raisedLimitMs / 2 > usualMs ? Math.ceil(raisedLimitMs / 2) : undefined, now);
+  }
+
+  noteFailure(calledAt: number, now: number): void {
+    const limitMs = timeLimitMs(this.#access);
+    const hasTimedOut = calledAt >= this.#changedAt && now - calledAt >= TIMED_OUT_SHARE * limitMs;
+    if (hasTimedOut && now - this.#answeredAt > SILENCE_MS) this.#change(Math.min(MAX_LIMIT_MS, 2 * limitMs), now);
+  }
+
+  #change(limitMs: number | undefined, now: number): void {
+    this.#access.raisedLimitMs = limitMs;
+    this.#changedAt = now;
+  }
+}
 
 /** The pause after so many failures. Clients that reconnect at once slow the others down. `random` is in [0, 1). */
 export function backoffMs(failuresInARow: number, { roundTripMs = 0 }: Measured, random: number): number {

@@ -2,11 +2,12 @@
  * Judges what the clients saw: whether data was lost, whether the history is linearizable, and how long no write was
  * acknowledged. Pure functions.
  */
-import { checkLinearizable, type Model, type Operation, operationsByKey } from "@coracle/sim";
+import { type Model, type Operation, operationsByKey } from "@coracle/sim";
 import { type Anomaly, type Diagnosis, type Loss, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
 import { type Classifier, classifierOf } from "./anomalies/classify.ts";
 import { lostWrite, notLinearizable } from "./anomalies/findings.ts";
 import { isFinal } from "./anomalies/order.ts";
+import { checkKey, MAX_QUICK_STEPS, MAX_STEPS } from "./check-key.ts";
 import type { DrillPlugin } from "./plugin.ts";
 import type { LostWrite } from "./report.ts";
 
@@ -17,12 +18,25 @@ export interface HistoryVerdict<In = unknown, Out = unknown> {
   readonly lost: readonly string[];
   /** Those writes, in the order in which they were acknowledged. */
   readonly lostWrites: readonly LostWrite[];
+  /** False only if that is proven. It says nothing about the `undecided` keys. */
   readonly isLinearizable: boolean;
+  /** The keys whose check has reached its limit. Absent if there are none. */
+  readonly undecided?: readonly string[];
   /** The shortest non-linearizable prefix of any key's history. */
   readonly badHistory: readonly Operation<In, Out>[];
 }
 
 type HistoryRules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
+
+export interface CheckOptions {
+  /** The limit of each key's check. */
+  readonly maxSteps?: number;
+  /** Called before each key, and during a long check. */
+  readonly onProgress?: (progress: { readonly key: number; readonly keys: number; readonly steps: number }) => void;
+}
+
+/** There is no pass after the first. So that the whole check is bounded too, later keys get only a quick look. */
+const MAX_UNDECIDED_KEYS = 3;
 
 /**
  * The linearizability check alone decides whether a key is broken; anomalies only explain why. `lastWrites` has the last
@@ -33,14 +47,21 @@ export function checkHistory<State, In, Out>(
   rules: HistoryRules<State, In, Out>,
   lastWrites: ReadonlyMap<string, Operation<In, Out>>,
   refused: readonly RecordedOperation<In, Out>[] = [],
+  { maxSteps = MAX_STEPS, onProgress }: CheckOptions = {},
 ): HistoryVerdict<In, Out> {
   const diagnoses: Diagnosis[] = [];
   let badHistory: readonly Operation<In, Out>[] = [];
   let classifier: Classifier | undefined;
-  for (const [key, all] of operationsByKey(history)) {
+  const undecided: string[] = [];
+  const histories = [...operationsByKey(history)];
+  for (const [n, [key, all]] of histories.entries()) {
+    const show = (steps: number) => onProgress?.({ key: n + 1, keys: histories.length, steps });
+    show(0);
     const operations = rules.simplify?.(all) ?? all;
-    const verdict = checkLinearizable(operations, rules.model);
-    if (verdict.isLinearizable) continue;
+    const steps = undecided.length < MAX_UNDECIDED_KEYS ? maxSteps : Math.min(maxSteps, MAX_QUICK_STEPS);
+    const verdict = checkKey(operations, rules.model, { maxSteps: steps, onProgress: show });
+    if (verdict.isLinearizable === undefined) undecided.push(key);
+    if (verdict.isLinearizable !== false) continue;
     if (badHistory.length === 0 || verdict.operations.length < badHistory.length) badHistory = verdict.operations;
     classifier ??= classifierOf(rules.model, history, refused);
     const { findings, losses } = rules.lostWrites
@@ -52,7 +73,14 @@ export function checkHistory<State, In, Out>(
   const findings = [...diagnoses.flatMap((each) => each.findings), ...(classifier?.acrossKeys(losses) ?? [])];
   const lostWrites = losses.map(lostWriteOf).sort((a, b) => a.acknowledgedAtMs - b.acknowledgedAtMs);
   const lost = [...new Set(lostWrites.map(({ key }) => key))];
-  return { anomalies: rankAnomalies(findings), lost, lostWrites, isLinearizable: badHistory.length === 0, badHistory };
+  return {
+    anomalies: rankAnomalies(findings),
+    lost,
+    lostWrites,
+    isLinearizable: badHistory.length === 0,
+    badHistory,
+    ...(undecided.length > 0 && { undecided }),
+  };
 }
 
 const lostWriteOf = ({ write: { key, input, returnedAt }, found = null }: Loss): LostWrite => ({
@@ -76,7 +104,9 @@ function lostAtEnd<State, In, Out>(
 ) {
   const last = operations.find(isFinal);
   const before = operations.filter((operation) => operation !== last);
-  return write && last && checkLinearizable(before, model).isLinearizable ? [{ write, found: last.output }] : [];
+  return write && last && checkKey(before, model, { maxSteps: MAX_STEPS }).isLinearizable
+    ? [{ write, found: last.output }]
+    : [];
 }
 
 /** The longest time without an acknowledged write that overlaps `from`..`to`. `times` must be ascending. */

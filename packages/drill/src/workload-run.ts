@@ -1,7 +1,8 @@
 /** Runs a drill's workloads round after round, records what their clients saw, and has each round checked. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "@coracle/sim";
-import { type Anomaly, READER, rankAnomalies, type WorkloadOperation } from "./anomalies/anomaly.ts";
+import { isAccepted } from "./accepted.ts";
+import { type Anomaly, type Finding, READER, rankAnomalies, type WorkloadOperation } from "./anomalies/anomaly.ts";
 import { isAnswered } from "./anomalies/order.ts";
 import { briefText } from "./anomalies/words.ts";
 import type { DrillWorkload, RoundPlan, Script, WorkloadInput } from "./client-workload.ts";
@@ -11,7 +12,7 @@ import type { Members } from "./members.ts";
 import type { Access, DrillPlugin, Member } from "./plugin.ts";
 import { backoffMs, lightPauseMs } from "./time-limit.ts";
 import { reasonOf } from "./wait.ts";
-import type { OperationCoverage, WorkloadReport } from "./workload-report.ts";
+import { addAnomalies, cutMessage, type OperationCoverage, type WorkloadReport } from "./workload-report.ts";
 
 /** All clients of a workload send at the same ticks, so that a light load still has conflicts. */
 const TICK_MS = 100;
@@ -25,7 +26,11 @@ const JITTER_MS = 5;
 /** It bounds a history, and with it the memory, the sizes of values, and the time of a check. */
 const ROUND_MS = 30_000;
 const FINISH_TICK_MS = 50;
+/** The final reads of a round are cut once they have had both this time and these answers, or no answer for this time. */
 const FINISH_TIMEOUT_MS = 30_000;
+const FINISH_ANSWERS = FINISH_TIMEOUT_MS / FINISH_TICK_MS;
+/** The opening goes on until the workloads have had so many answers, on average. */
+const OPENING_ANSWERS = 100;
 const CLEAN_UP_TRIES = 2;
 const MAX_REASON_LENGTH = 160;
 
@@ -39,6 +44,8 @@ export interface WorkloadRunOptions {
   readonly access: Access;
   readonly prefix: string;
   readonly seed: number;
+  /** The anomalies and commands that are reported, but are no reason to stop. */
+  readonly accept?: readonly string[] | undefined;
   /** The drill's monotonic clock, in milliseconds. */
   now(): number;
   /** Whether a fault has begun to change a member's wall clock. */
@@ -52,9 +59,11 @@ export interface WorkloadRunOptions {
 export interface WorkloadRun {
   /** Whether an anomaly is proven, however the operations under way end. */
   hasAnomaly(): boolean;
+  /** Whether the workloads have done the work that should come before the first fault. */
+  hasOpened(): boolean;
   /** Ends the current rounds. A service that has not recovered is not asked for their final state. Never rejects. */
   stop(options?: { readonly hasRecovered: boolean }): Promise<void>;
-  /** Call this after `stop`. There is no verdict if a workload's own code has thrown. */
+  /** Call this after `stop`. There is no verdict if a workload's own code has thrown, or if a round was cut. */
   facts(): { readonly workloads: WorkloadReport[]; readonly noVerdict?: string };
 }
 
@@ -89,12 +98,16 @@ export function startWorkloads(options: WorkloadRunOptions): WorkloadRun {
   const running = Promise.all(runners.map((runner) => runner.run()));
   return {
     hasAnomaly: () => runners.some((runner) => runner.hasAnomaly()),
+    hasOpened() {
+      const active = runners.filter((runner) => runner.isActive());
+      return active.reduce((sum, { answers }) => sum + answers, 0) >= OPENING_ANSWERS * active.length;
+    },
     async stop({ hasRecovered } = { hasRecovered: true }) {
       for (const runner of runners) runner.stop(hasRecovered);
       await running;
     },
     facts() {
-      const noVerdict = runners.find(({ failure }) => failure !== undefined)?.failure;
+      const noVerdict = [...runners.map(({ failure }) => failure), ...runners.map(({ cut }) => cut)].find(Boolean);
       return { workloads: runners.map((runner) => runner.report()), ...(noVerdict !== undefined && { noVerdict }) };
     },
   };
@@ -110,17 +123,22 @@ interface RoundState {
   isVoid: boolean;
   /** What a check has found before the round's end. */
   anomalies: readonly Anomaly[];
+  accepted: readonly Anomaly[];
 }
 
 /** One workload. */
 class Runner {
   /** Why the workload's own code could not go on. */
   failure: string | undefined;
+  /** Why a round has no final state, although the service has recovered. */
+  cut: string | undefined;
+  answers = 0;
   readonly #name: string;
   readonly #workload: DrillWorkload;
   readonly #options: WorkloadRunOptions;
   readonly #random: Random;
   readonly #anomalies = new Map<string, Anomaly>();
+  readonly #accepted = new Map<string, Anomaly>();
   /** These three go by the operation's `op`. */
   readonly #checked = new Map<string, number>();
   readonly #leftOut: Map<string, string>;
@@ -154,6 +172,10 @@ class Runner {
     this.#round?.end.abort();
   }
 
+  isActive(): boolean {
+    return !this.#isStopping && this.#whyEnded() === undefined;
+  }
+
   hasAnomaly(): boolean {
     if (this.#round) this.#check(this.#round);
     return this.#anomalies.size > 0 || (this.#round?.anomalies.length ?? 0) > 0;
@@ -165,7 +187,8 @@ class Runner {
       return checked > 0 ? { name, checked } : { name, checked, reason: this.#whyUnchecked(op) };
     });
     const isChosen = this.#options.chosen.includes(this.#name);
-    return { name: this.#name, isChosen, operations, anomalies: [...this.#anomalies.values()] };
+    const accepted = this.#accepted.size > 0 && { accepted: [...this.#accepted.values()] };
+    return { name: this.#name, isChosen, operations, anomalies: [...this.#anomalies.values()], ...accepted };
   }
 
   #whyUnchecked(op: string): string {
@@ -200,7 +223,14 @@ class Runner {
   async #runRound(number: number): Promise<void> {
     // The braces are a hash tag: in a store with shards, a round's keys are together.
     const key = `${this.#options.prefix}:{${this.#name}-${number}}`;
-    const round: RoundState = { key, history: [], end: new AbortController(), isVoid: false, anomalies: [] };
+    const round: RoundState = {
+      key,
+      history: [],
+      end: new AbortController(),
+      isVoid: false,
+      anomalies: [],
+      accepted: [],
+    };
     const operations = Object.keys(this.#workload.operations).filter((op) => !this.#leftOut.has(op));
     let values = 0;
     const plan = this.#workload.plan({ random: this.#random, operations, value: () => ++values });
@@ -216,10 +246,8 @@ class Runner {
     if (this.#check(round) && isFinished)
       for (const { input } of round.history.filter((each) => this.#isTelling(each)))
         this.#checked.set(input.op, (this.#checked.get(input.op) ?? 0) + 1);
-    for (const anomaly of round.anomalies) {
-      const first = this.#anomalies.get(anomaly.kind);
-      this.#anomalies.set(anomaly.kind, first ? { ...first, count: first.count + anomaly.count } : anomaly);
-    }
+    addAnomalies(this.#anomalies, round.anomalies);
+    addAnomalies(this.#accepted, round.accepted);
   }
 
   #isTelling(operation: Operation): boolean {
@@ -246,12 +274,19 @@ class Runner {
   /** Resolves with whether the final state was read. */
   async #finish(round: RoundState, { finish }: RoundPlan<WorkloadInput, unknown>): Promise<boolean> {
     if (!finish || !round.history.some(isAnswered)) return true;
-    const deadline = this.#options.now() + FINISH_TIMEOUT_MS;
+    const { now, access, signal } = this.#options;
+    const [startedAt, answersBefore] = [now(), this.answers];
+    let waitsSince = startedAt;
     const awaitTick = async (failures: number): Promise<boolean> => {
       const tickMs = this.#workload.isFrequent && failures === 0 ? 0 : FINISH_TICK_MS;
-      await delay(tickMs + backoffMs(failures, this.#options.access, this.#random.next()));
-      const isInVain = round.isVoid || this.#isClockWrong() || this.#options.signal?.aborted;
-      return this.#mayFinish && !isInVain && this.#options.now() < deadline;
+      // While the faults go on, an outage either ends, or ends the drill.
+      if (failures === 0 || !this.#isStopping) waitsSince = now();
+      await delay(tickMs + backoffMs(failures, access, this.#random.next()));
+      if (!this.#mayFinish || round.isVoid || this.#isClockWrong() || signal?.aborted) return false;
+      const since = this.answers - answersBefore > FINISH_ANSWERS ? startedAt : waitsSince;
+      if (now() - since < FINISH_TIMEOUT_MS) return true;
+      this.cut ??= cutMessage(this.#name, failures > 0 ? [...this.#lastFailures.values()].at(-1) : undefined);
+      return false;
     };
     return this.#follow(round, finish, READER, awaitTick, new AbortController().signal);
   }
@@ -290,6 +325,7 @@ class Runner {
         const outcome = await client.perform(key, input, signal);
         if (outcome.kind === "unsupported") return this.#leaveOut(round, input.op, outcome.reason);
         if (outcome.kind !== "done") this.#lastFailures.set(input.op, outcome.reason);
+        else this.answers++;
         failures = outcome.kind === "done" ? 0 : failures + 1;
         const answer = outcome.kind === "done" && { returnedAt: this.#options.now(), output: outcome.output };
         Object.assign(operation, answer, { member: outcome.member }, outcome.kind === "refused" && { isRefused: true });
@@ -312,13 +348,26 @@ class Runner {
   #check(round: RoundState): boolean {
     if (round.isVoid || this.#isClockWrong()) return false;
     try {
-      const found = rankAnomalies(this.#workload.check(round.history));
-      if (found.length > 0) round.anomalies = found.map((anomaly) => this.#withWords(anomaly));
+      const findings = this.#workload.check(round.history);
+      const ranked = (areAccepted: boolean) =>
+        rankAnomalies(findings.filter((each) => this.#isAccepted(each) === areAccepted)).map((each) =>
+          this.#withWords(each),
+        );
+      const [anomalies, accepted] = [ranked(false), ranked(true)];
+      if (anomalies.length > 0) round.anomalies = anomalies;
+      if (accepted.length > 0) round.accepted = accepted;
       return true;
     } catch (error) {
       this.#fail(error);
       return false;
     }
+  }
+
+  #isAccepted(finding: Finding): boolean {
+    return isAccepted(finding, this.#options.accept, (operation) => {
+      const { input } = operation as Operation;
+      return [input.op, this.#workload.operations[input.op], this.#workload.describe?.(input).split(" ")[0]];
+    });
   }
 
   #withWords(anomaly: Anomaly): Anomaly {

@@ -19,6 +19,8 @@ export {
   operationsByKey,
   type RegisterInput,
   registerModel,
+  type SearchLimit,
+  type Undecided,
   type Verdict,
 } from "./linearizability.ts";
 export { Network, type NetworkFaults } from "./network.ts";

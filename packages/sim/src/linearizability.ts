@@ -45,16 +45,55 @@ export type Verdict<In, Out> =
    */
   | { readonly isLinearizable: false; readonly key: string; readonly operations: readonly Operation<In, Out>[] };
 
+/** The search of that key has used up its steps. Its history may be linearizable or not. */
+export interface Undecided {
+  readonly isLinearizable: undefined;
+  readonly key: string;
+}
+
+export interface SearchLimit {
+  /** For each key. A step tries one operation, or takes one back, so the result is the same on every machine. */
+  readonly maxSteps: number;
+  /** Called after every 100,000 steps, with those of the current key so far. */
+  readonly onProgress?: ((steps: number) => void) | undefined;
+}
+
+/** Without a limit, time and memory may grow exponentially with the number of concurrent operations. */
 export function checkLinearizable<State, In, Out>(
   history: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
-): Verdict<In, Out> {
+): Verdict<In, Out>;
+export function checkLinearizable<State, In, Out>(
+  history: readonly Operation<In, Out>[],
+  model: Model<State, In, Out>,
+  limit: SearchLimit,
+): Verdict<In, Out> | Undecided;
+export function checkLinearizable<State, In, Out>(
+  history: readonly Operation<In, Out>[],
+  model: Model<State, In, Out>,
+  limit: SearchLimit = { maxSteps: Infinity },
+): Verdict<In, Out> | Undecided {
+  let undecided: Undecided | undefined;
   for (const [key, operations] of operationsByKey(history)) {
-    const stuckAt = search(operations, model);
-    if (stuckAt === undefined) continue;
-    return { isLinearizable: false, key, operations: shortestBadPrefix(operations, model, stuckAt) };
+    const mayStep = stepCounter(limit);
+    const stuckAt = search(operations, model, mayStep);
+    if (stuckAt === OUT_OF_STEPS) undecided ??= { isLinearizable: undefined, key };
+    else if (stuckAt !== undefined)
+      return { isLinearizable: false, key, operations: shortestBadPrefix(operations, model, stuckAt, mayStep) };
   }
-  return { isLinearizable: true };
+  return undecided ?? { isLinearizable: true };
+}
+
+const OUT_OF_STEPS = "out of steps";
+const PROGRESS_STEPS = 100_000;
+
+/** Returns a function that counts a step, and tells whether the limit allows it. */
+function stepCounter({ maxSteps, onProgress }: SearchLimit): () => boolean {
+  let steps = 0;
+  return () => {
+    if (++steps % PROGRESS_STEPS === 0) onProgress?.(steps);
+    return steps <= maxSteps;
+  };
 }
 
 /** Groups operations by key. Keys are independent: a history is linearizable if that of each key is. */
@@ -70,12 +109,14 @@ export function operationsByKey<In, Out>(history: readonly Operation<In, Out>[])
 
 /**
  * Finds the shortest failing prefix by bisection: every prefix of a linearizable history is linearizable. It mostly ends
- * at `stuckAt` or soon after, so the steps from there start small and double.
+ * at `stuckAt` or soon after, so the steps from there start small and double. Once the limit is reached, it is the
+ * shortest that is known to fail.
  */
 function shortestBadPrefix<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
   stuckAt: number,
+  mayStep: () => boolean,
 ) {
   const ends = operations
     .map((operation) => operation.returnedAt)
@@ -85,10 +126,12 @@ function shortestBadPrefix<State, In, Out>(
   let high = ends.length - 1;
   for (let step = 1; low < high; step *= 2) {
     const middle = Math.min(low + step - 1, (low + high) >> 1);
-    if (search(prefixOf(operations, ends[middle] as number), model) === undefined) low = middle + 1;
+    const result = search(prefixOf(operations, ends[middle] as number), model, mayStep);
+    if (result === OUT_OF_STEPS) break;
+    if (result === undefined) low = middle + 1;
     else high = middle;
   }
-  return prefixOf(operations, ends[low] as number);
+  return prefixOf(operations, ends[high] as number);
 }
 
 function prefixOf<In, Out>(operations: readonly Operation<In, Out>[], end: number): Operation<In, Out>[] {
@@ -118,9 +161,11 @@ interface Event<In, Out> {
 function search<State, In, Out>(
   operations: readonly Operation<In, Out>[],
   model: Model<State, In, Out>,
-): number | undefined {
+  mayStep: () => boolean,
+): number | undefined | typeof OUT_OF_STEPS {
   const head = eventListOf(operations);
   if (model.rank) return followRanks(head, model);
+  const twins = earlierTwins(head);
   const linearized = new Bitset(operations.length);
   const visited = new Set<string>();
   const stack: { readonly event: Event<In, Out>; readonly state: State }[] = [];
@@ -129,7 +174,10 @@ function search<State, In, Out>(
   let event = head.next;
   let stuckAt = -Infinity;
   while (returnsLeft > 0) {
-    const stepped = event?.isCall ? model.step(state, event.operation.input, event.operation.output) : undefined;
+    if (!mayStep()) return OUT_OF_STEPS;
+    const twin = event && twins.get(event);
+    const mayBeNext = event?.isCall && (twin === undefined || linearized.has(twin));
+    const stepped = event && mayBeNext ? model.step(state, event.operation.input, event.operation.output) : undefined;
     if (event && stepped && markIfUnvisited(linearized, event.id, model.print(stepped.state), visited)) {
       stack.push({ event, state });
       state = stepped.state;
@@ -151,6 +199,22 @@ function search<State, In, Out>(
     }
   }
   return undefined;
+}
+
+/**
+ * Operations that never returned and have the identical input are interchangeable, so they are tried only in the order
+ * of their calls. Maps each to the id of the one before it.
+ */
+function earlierTwins<In, Out>(head: Event<In, Out>): Map<Event<In, Out>, number> {
+  const twins = new Map<Event<In, Out>, number>();
+  const lastWith = new Map<In, number>();
+  for (let event = head.next; event; event = event.next) {
+    if (!event.isCall || event.end) continue;
+    const earlier = lastWith.get(event.operation.input);
+    if (earlier !== undefined) twins.set(event, earlier);
+    lastWith.set(event.operation.input, event.id);
+  }
+  return twins;
 }
 
 /** Like `search`, for a model with `rank`, which leaves no choice. */
@@ -231,6 +295,10 @@ class Bitset {
 
   constructor(size: number) {
     this.#words = new Uint32Array(Math.ceil(size / 32));
+  }
+
+  has(id: number): boolean {
+    return ((this.#words[id >> 5] as number) & (1 << (id & 31))) !== 0;
   }
 
   flip(id: number): void {

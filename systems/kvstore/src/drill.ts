@@ -55,6 +55,10 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   },
   workloads,
   allowWipe: true,
+  allowExits: [
+    { code: 0, log: "the store has shards now" },
+    { code: 0, log: "EPHEMERAL_DATA is set: restarting" },
+  ],
   isCrashSafe: true,
   handOver: async (access, leader, to) =>
     callOnce(await targetOf(access, leader, SLOW_COMMAND_MS), "FAILOVER", "TO", to),

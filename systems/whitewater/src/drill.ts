@@ -67,6 +67,7 @@ export const drill: DrillPlugin<string | null, RegisterInput, RegisterOutput> = 
   processId: async (access, member) => (await statusOf(access, member)).pid,
   unsettled: whyNotSettled,
   allowWipe: true,
+  allowExits: [{ code: 1, log: "removed from the cluster; starts again" }],
   isCrashSafe: true,
   async handOver(access, leader, to) {
     const request = { method: "POST", path: "/v1/leader", body: JSON.stringify({ to }) };

@@ -138,6 +138,17 @@ export const commands: readonly CommandDefinition[] = [
         isList: true,
       },
       {
+        flags: "--full",
+        description:
+          "run all default faults, however long that takes (default: the required ones, and others for two minutes)",
+      },
+      {
+        flags: "--accept <names>",
+        description:
+          "anomalies, or commands with wrong results, that are reported but don't fail the drill, such as stale-read,XREADGROUP",
+        isList: true,
+      },
+      {
         flags: "--workload <names>",
         description: "such as transactions,locks; or all, or none (default: all, but none with --fault or --ops)",
         isList: true,
@@ -164,6 +175,7 @@ export const commands: readonly CommandDefinition[] = [
     ],
     examples: [
       "coracle drill kvstore",
+      "coracle drill kvstore --full --junit drill.xml",
       "coracle drill kvstore --fault kill,partition --repeat 5 --clients 16",
       "coracle drill kvstore --fault api-away,clock-forward,disk-full --hold 60",
       "coracle drill ./my-manifests --fault kill,pause",

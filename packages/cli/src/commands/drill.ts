@@ -15,6 +15,7 @@ import {
   isScenarioPlugin,
   mayWipe,
   pageOf,
+  requireAcceptable,
   runDrill,
   runScenarios,
   type ScenarioPlugin,
@@ -80,7 +81,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   const calls = new ModuleCalls(timeoutMs + holdMs, abort.signal);
   const plugin = await drillPluginOf(system, calls);
   // This checks the options. It comes first, so that a typo does not overwrite the record of the last drill.
-  const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options);
+  const run = isScenarioPlugin(plugin) ? scenarioDrill(plugin, options) : drillUnderLoad(plugin, options, system);
   using kube = await connect(call);
   const usual = isScenarioPlugin(plugin) ? usualScenarios(plugin, options).join(",") : DEFAULT_TITLE;
   const finding = findDeployment(kube, system, { isDestructive: true });
@@ -195,8 +196,13 @@ interface DrillResult {
 
 type DrillRunner = (drillRun: DrillRun) => Promise<DrillResult>;
 
-function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner {
-  const settings = { ...drillSettings(options), workloads: workloadsOf(plugin, options) };
+function drillUnderLoad(plugin: DrillPlugin, options: OptionValues, { service }: System): DrillRunner {
+  const settings = {
+    ...drillSettings(options),
+    workloads: workloadsOf(plugin, options),
+    accept: acceptedOf([...(service?.accept ?? []), ...listOf(options.accept ?? "")]),
+    allowExits: service?.allowExits,
+  };
   const isWiping = options.fault === undefined || mayWipe(settings.faults);
   return async (drillRun) => {
     if (isWiping && plugin.allowWipe && options.context === undefined) writeErr(`${WIPE_NOTICE}\n`);
@@ -226,6 +232,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues): DrillRunner
 
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
   if (options.duration !== undefined) throw usageError("--duration is for the drills of stores. Here, use --repeat.");
+  if (options.accept !== undefined) throw usageError("--accept is for the drills of stores.");
   workloadsOf({}, options);
   const { repeat, ...common } = commonSettings(options);
   const named = options.fault === undefined ? usualScenarios(plugin, options) : listOf(options.fault);
@@ -286,6 +293,7 @@ async function runInterruptibly<T>(
 }
 
 function commonSettings(options: OptionValues) {
+  if (options.full && options.fault !== undefined) throw usageError("Give either --full or --fault.");
   const number = (flag: "repeat" | "timeout" | "hold" | "seed", otherwise: number, max: number): number =>
     numberOption(`--${flag}`, options[flag], { min: flag === "seed" ? 0 : 1, max, otherwise });
   return {
@@ -304,6 +312,7 @@ function drillSettings(options: OptionValues) {
   const names = listOf(options.fault ?? "").map(faultNamed);
   return {
     ...common,
+    isFull: options.full === true,
     rounds: isDefault ? repeat : undefined,
     durationMs: options.duration === undefined ? undefined : durationOf(String(options.duration)),
     faults: Array.from({ length: repeat }, () => names).flat(),
@@ -323,6 +332,15 @@ function durationOf(text: string): number {
 function workloadsOf(plugin: Pick<DrillPlugin, "workloads">, { workload }: OptionValues): string[] | undefined {
   try {
     return workload === undefined ? undefined : chooseWorkloads(plugin, listOf(workload));
+  } catch (error) {
+    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
+  }
+}
+
+function acceptedOf(names: string[]): string[] {
+  try {
+    requireAcceptable(names);
+    return names;
   } catch (error) {
     throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
   }

@@ -32,6 +32,7 @@ const KINDS = [
   "reordered-events",
   "silent-watch",
   "wrong-result",
+  "unexpected-exit",
   "damaged-data",
   "did-not-recover",
 ] as const;
@@ -62,6 +63,8 @@ export interface Finding {
   readonly sentence: string;
   /** The evidence: a few operations. In JSON, `returnedAt` is null for a call that never returned. */
   readonly operations: readonly RecordedOperation[];
+  /** Of an exit: the last lines of the container's log. */
+  readonly log?: readonly string[];
 }
 
 /** The first occurrence of a kind of anomaly. */

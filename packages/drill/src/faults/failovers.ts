@@ -148,6 +148,7 @@ const powerLossFailover: Fault = {
     let admit: Heal | undefined;
     let mayWipe = false;
     const beforeStrike = async (): Promise<void> => {
+      await input.awaitWrites?.();
       // This fixes an in-sync set. Otherwise the leader could drop the followers from it, and hold the only copy.
       admit = await refuseLeaseWrites(input, [input.pod, ...followers]);
       mayWipe = plugin.allowWipe === true && (await isSettled(input));

@@ -1,6 +1,7 @@
 /** Faults that kill or pause the leader's process, or kill its pod. */
 import { resources } from "@coracle/kube";
 import { killProgram, pauseProgram, type Target } from "./signals.ts";
+import { rebootPods } from "./steps.ts";
 import type { Fault, FaultInput } from "./types.ts";
 
 const targetOf = ({ plugin, context, leader, pod }: FaultInput): Target => ({
@@ -13,7 +14,7 @@ export const kill: Fault = {
   endsTerm: true,
   summary: "SIGKILL to the leader's process",
   async inject(input) {
-    await killProgram(input.context, targetOf(input));
+    await (input.skipsBackoff ? rebootPods(input, [input.pod]) : killProgram(input.context, targetOf(input)));
     return { how: `SIGKILL in ${input.leader.name}` };
   },
 };

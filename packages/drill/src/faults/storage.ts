@@ -14,6 +14,8 @@ export interface StorageContext
     Pick<ScenarioContext, "kube" | "namespace" | "holdMs" | "random" | "pause" | "log"> {
   /** Called when the preparations are over. */
   markStart?(): void;
+  /** Awaited just before a fault that was armed strikes. */
+  beforeStrike?(): Promise<void>;
 }
 
 interface StorageFault {
@@ -144,6 +146,16 @@ export const storageFaults = mapStorageFaults(
     endsTerm: true,
     damagesDisk,
     summary,
-    inject: (input) => inject({ random: Math.random, pause: delay, ...input.context, ...input }, input.pod),
+    inject: (input) =>
+      inject(
+        {
+          random: Math.random,
+          pause: delay,
+          ...input.context,
+          ...input,
+          beforeStrike: async () => input.awaitWrites?.(),
+        },
+        input.pod,
+      ),
   }),
 );

@@ -41,6 +41,10 @@ export interface FaultInput {
   markStart?(): void;
   /** Lets a light load run at full speed for that long. */
   burst?(forMs: number): void;
+  /** In the default plan, waits at full load until some more writes are acknowledged. */
+  awaitWrites?(): Promise<void>;
+  /** Set if a killed container should start again at once, whatever back-off the embedded cluster's kubelet has reached. */
+  readonly skipsBackoff?: boolean | undefined;
   /** Waits until all members are ready and have caught up, and one of them leads. */
   settle?(): Promise<void>;
   /** Whether a write was acknowledged in a term that began since the fault did. */
@@ -94,6 +98,10 @@ export interface FaultReport {
   readonly target: string;
   readonly how: string;
   readonly atMs: number;
+  /** How long its preparations took before `atMs`, if it has any. */
+  readonly preparedMs?: number;
+  /** Set if the drill ended before the service had recovered. Its times then count until that end. */
+  readonly isUnsettled?: boolean;
   /**
    * Time from the injection to a client's first failure, to the next leader's term, and to the first write acknowledged
    * in that term. Undefined for what did not happen.

@@ -97,7 +97,8 @@ export class ServiceClients {
   #client(access: Access, routing: Pick<Routing, "timeoutMs" | "choose"> & Partial<Routing>) {
     return routedClient({
       open: (member) => new Session(this.#open(), access, member),
-      isCurrent: (session) => this.#isCurrent(access, session, routing.timeoutMs),
+      isCurrent: (session) => this.#isCurrent(access, session, timeLimitMs(access, routing.timeoutMs)),
+      limitMs: () => timeLimitMs(access, routing.timeoutMs),
       ...routing,
     });
   }

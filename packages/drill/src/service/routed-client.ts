@@ -8,6 +8,8 @@ import type { Session } from "./session.ts";
 
 export interface Routing {
   readonly timeoutMs: number;
+  /** The limit of the next call, if it may have grown since. */
+  limitMs?(): number;
   /** Where the next connection goes. */
   choose(): Member | undefined;
   /** Set if that is a Service, behind which any pod may answer. */
@@ -20,7 +22,8 @@ export interface Routing {
 }
 
 export function routedClient(routing: Routing): DrillClient<ServiceInput, RegisterOutput> {
-  const { timeoutMs, maxCalls = Infinity } = routing;
+  const { maxCalls = Infinity } = routing;
+  let { timeoutMs } = routing;
   let calls = 0;
   let session: Session | undefined;
   let wasCurrent = false;
@@ -51,6 +54,7 @@ export function routedClient(routing: Routing): DrillClient<ServiceInput, Regist
     // A failure before the operation is sent means that it did not happen; after that, it may have.
     let kind: "refused" | "unknown" = "refused";
     let member: string | undefined;
+    timeoutMs = routing.limitMs?.() ?? timeoutMs;
     if (++calls % maxCalls === 0) close();
     try {
       const current = session ?? (await open(key, input));
