@@ -20,7 +20,7 @@ const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, res
 on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
 bit-flip, lost-tail, old-volume, power-loss, power-loss-one, reboot, pause-followers, lagging-follower, clock-partition, \
 pause-partition, cut-link, election-crash, power-loss-failover, snapshot, flaky-links, slow-link, slow-members`;
-const DEFAULT_FAULTS = `default: partitions, pauses, crashes and more, as far as they can take effect, for at most two minutes; but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
+const DEFAULT_FAULTS = `default: partitions, pauses, crashes and more, as far as they can take effect: one of each class, and others for two minutes; but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
 mojave: kill, delete, partition, outage, power-loss, wipe. A wipe deletes one member's data, and is no default with --context. snapshot and power-loss-failover may do that too, after copying all volumes`;
 
 export const commands: readonly CommandDefinition[] = [
