@@ -8,7 +8,7 @@ import { Random } from "@coracle/sim";
 import { Admissions } from "./admissions.ts";
 import type { RunDrillOptions } from "./drill.ts";
 import { DrillError, isDrillError } from "./errors.ts";
-import { type FaultWindow, openWindow } from "./exits/exits.ts";
+import { type FaultWindow, openWindow } from "./exits.ts";
 import { awaitFailover, leadersAfter, pendingWriteSince } from "./failover-wait.ts";
 import { faultReportOf } from "./fault-report.ts";
 import { type FaultName, faults, mayWipe } from "./faults/faults.ts";

@@ -50,7 +50,7 @@ export {
 } from "./deprecated.ts";
 export { type RunDrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
-export type { AllowedExit, ContainerExit } from "./exits/exits.ts";
+export type { AllowedExit, ContainerExit } from "./exits.ts";
 export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";
 export { injectedNames, injectedSpec } from "./faults/injected.ts";

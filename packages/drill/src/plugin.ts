@@ -7,7 +7,7 @@
 import type { ShardsRule } from "@coracle/kube/shards";
 import type { Model, Operation, Random } from "@coracle/sim";
 import type { DrillWorkload } from "./client-workload.ts";
-import type { AllowedExit } from "./exits/exits.ts";
+import type { AllowedExit } from "./exits.ts";
 import type { HeavyRequest } from "./heavy.ts";
 import type { Increment } from "./shards/owners.ts";
 

@@ -5,7 +5,7 @@
 import { isAccepted } from "./accepted.ts";
 import { type Anomaly, anomalyName, type Finding, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
 import { type EarlierRounds, failoversOf, skippedOf, tallyOf, untriedOf } from "./coverage.ts";
-import { type ContainerExit, exitSentence } from "./exits/exits.ts";
+import { type ContainerExit, exitSentence } from "./exits.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { type FailureStretch, type Outages, outageSentences } from "./outages.ts";

@@ -3,7 +3,7 @@ import { columns } from "@coracle/base/cli";
 import type { Anomaly } from "./anomalies/anomaly.ts";
 import { coverageOf, isFailover, tallyOf, targetText, withoutFailover } from "./coverage.ts";
 import { evidenceText, sinceFaultText } from "./evidence.ts";
-import { exitSentence } from "./exits/exits.ts";
+import { exitSentence } from "./exits.ts";
 import type { FaultReport } from "./faults/types.ts";
 import type { FailureStretch } from "./outages.ts";
 import { peakMemoryText } from "./peak-memory.ts";

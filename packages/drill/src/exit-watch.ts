@@ -1,7 +1,7 @@
 /** Follows the members' pods through a drill, and keeps each exit that no fault has caused, with the end of its log. */
 import { nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import type { DrillContext } from "../context.ts";
+import type { DrillContext } from "./context.ts";
 import {
   type AllowedExit,
   type ContainerExit,
