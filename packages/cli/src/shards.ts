@@ -42,8 +42,12 @@ export function shardsState({ layout, isBalanced, slotsLeft, slotsUnavailable, s
 /**
  * Gives the manifests the replicas or StatefulSets that the shards need. Otherwise applying them again would scale
  * shards away, or not upgrade them. The Lease tells the number, because it is still there after `coracle down`.
+ * `newSettings` are about to be written into the ConfigMap.
  */
-export async function withShards(deployment: SystemDeployment): Promise<SystemDeployment> {
+export async function withShards(
+  deployment: SystemDeployment,
+  newSettings: Readonly<Record<string, string>> = {},
+): Promise<SystemDeployment> {
   const { kube, system } = deployment;
   const [set] = ofKind(deployment, "StatefulSet");
   if (!system.shards || !set) return deployment;
@@ -52,7 +56,7 @@ export async function withShards(deployment: SystemDeployment): Promise<SystemDe
   const annotations = (await kube.get(resources.leases, lease, options).catch(ifFound))?.metadata?.annotations ?? {};
   const planned = ofKind(deployment, "ConfigMap").find(({ object }) => object.metadata.name === configMap)?.object;
   const running = await kube.get(resources.configMaps, configMap, options).catch(ifFound);
-  const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data };
+  const settings = { ...running?.data, ...(planned as ConfigMap | undefined)?.data, ...newSettings };
   const members = annotations["coracle.dev/members-per-shard"] ?? settings.MEMBERS_PER_SHARD ?? defaultMembersPerShard;
   // A recreated Lease lacks `min-replicas` until all shards have reported. Keep the current replicas until then.
   const currentReplicas = async () =>

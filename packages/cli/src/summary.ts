@@ -1,5 +1,6 @@
 /** What `up` and `status` show about a system: its pods and their roles, its addresses, and commands to try next. */
 
+import type { SuccessionStatus } from "@coracle/backup/archive";
 import { type BridgeHealth, healthLines } from "@coracle/bridge";
 import { isTranslated, reach } from "@coracle/cluster/ports";
 import { isPodReady, nameOf } from "@coracle/kube";
@@ -7,10 +8,19 @@ import { type ShardsReport, shardOfPod } from "@coracle/kube/shards";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { Ingress } from "kubernetes-types/networking/v1.js";
 import { restoreJobWarnings } from "./backups/jobs.ts";
+import { type StandbyReport, standbyLines, successionLines, titleSuffixOf } from "./backups/standby-status.ts";
 import { type BackupStatus, backupLines, backupStatusOf } from "./backups/status.ts";
 import { officialConfig } from "./connect.ts";
 import { dataPodsOf } from "./data-pods.ts";
-import { type DeployedObject, getCurrent, ofKind, podsOf, releaseOf, type SystemDeployment } from "./deployment.ts";
+import {
+  type DeployedObject,
+  getCurrent,
+  ofKind,
+  podsOf,
+  refOf,
+  releaseOf,
+  type SystemDeployment,
+} from "./deployment.ts";
 import { type Details, type DetailsRule, detailCellsOf, detailsOf } from "./details.ts";
 import { table } from "./format-table.ts";
 import { aligned, type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "./hints.ts";
@@ -93,6 +103,10 @@ export interface Summary {
   readonly dataAdvice?: readonly string[];
   readonly dataLoss?: DataLoss;
   readonly backups?: BackupStatus;
+  /** Set while it is a standby. It has no `backups` then. */
+  readonly standby?: StandbyReport;
+  /** Set if a standby has taken its place, or it began as one. */
+  readonly succession?: SuccessionStatus;
   /** Only for built-in systems. There are several during an upgrade. */
   readonly releases?: readonly Release[];
   /** What the pods list as `warnings` in their details, what one failure would stop, and what earlier installations have left. */
@@ -131,8 +145,11 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
   // The `tryNext` hints require the embedded cluster. If they contain an address, the cluster must also have been able
   // to open it.
   const isReachable = addresses.length > 0 || !tryNext.some((line) => /\{(host|url)\}/.test(line));
-  const hints =
-    pods.length === 0 || dataLoss ? [] : clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
+  const ofBackups = backupFields(pods.length > 0 || backups?.state !== "standby" ? backups : undefined);
+  const forClients = clusterRef.context === undefined && isReachable ? tryNext : tryElsewhere;
+  const promote = `{coracle} promote ${deployment.system.name}${targetFlags(refOf(clusterRef, deployment))} --dry-run`;
+  const isClosed = ofBackups.succession?.successor !== undefined;
+  const hints = pods.length === 0 || dataLoss || isClosed ? [] : ofBackups.standby ? [promote] : forClients;
   return {
     system: deployment.system.name,
     ...(deployment.system.installation && { installation: deployment.installation }),
@@ -154,7 +171,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...(data.length > 0 && { data }),
     ...(advice.length > 0 && { dataAdvice: advice }),
     ...(dataLoss && { dataLoss }),
-    ...(backups && { backups }),
+    ...ofBackups,
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
       ...(await restoreJobWarnings(deployment)),
@@ -168,6 +185,13 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
       ...(await unusedClaimWarnings(deployment)),
     ],
   };
+}
+
+export function backupFields(backups: BackupStatus | undefined): Pick<Summary, "backups" | "standby" | "succession"> {
+  if (backups?.state === "standby") return { standby: backups.standby };
+  if (!backups || !("succession" in backups)) return backups ? { backups } : {};
+  const { succession, ...others } = backups;
+  return { backups: others, ...(succession && { succession }) };
 }
 
 /** While any pod is not ready, the loss of another may stop the system. */
@@ -317,14 +341,19 @@ export function summaryText(summary: Summary): string {
     pod.node,
   ]);
   const reasons = summary.pods.flatMap(({ name, reason }) => (reason ? `  ${name} ${reason}` : []));
-  const connect = connectLines(summary.addresses);
+  const { standby, succession } = summary;
+  const connect = standby || succession?.successor ? [] : connectLines(summary.addresses);
+  // The members of a standby scrub their own files, which are empty. That says nothing about the copies.
+  const showsData = !standby || summary.data?.some(({ problem }) => problem);
   const facts = [
     ...(summary.releases?.length ? [releaseLine(summary.releases)] : []),
-    ...(summary.data ? dataLines(summary.data, summary.dataAdvice) : []),
+    ...(summary.data && showsData ? dataLines(summary.data, summary.dataAdvice) : []),
+    ...(standby ? standbyLines(standby) : []),
+    ...(succession ? successionLines(succession) : []),
     ...(summary.backups ? backupLines(summary.backups) : []),
   ];
   return [
-    `${titleOf({ ...summary, name: summary.system })}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}`,
+    `${titleOf({ ...summary, name: summary.system })}: ${summary.ready}/${summary.pods.length} pods ready in namespace ${summary.namespaces.join(", ")}${titleSuffixOf(summary)}`,
     "",
     table([head, ...rows]),
     ...(reasons.length > 0 ? ["", "Not ready", ...reasons] : []),
@@ -334,7 +363,7 @@ export function summaryText(summary: Summary): string {
       : []),
     ...(facts.length > 0 ? ["", ...facts] : []),
     ...(summary.warnings?.length ? ["", "Warnings", ...summary.warnings.map((line) => `  ${line}`)] : []),
-    ...(summary.shards ? ["", ...shardLines(summary.shards)] : []),
+    ...(summary.shards && (!standby || summary.shards.problems.length > 0) ? ["", ...shardLines(summary.shards)] : []),
     ...(summary.bridge ? ["", bridgeTitle, ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),

@@ -39,6 +39,8 @@ export interface System extends Source {
   readonly otherManifests?: readonly string[];
   /** The file with the manifests of the backup agent. */
   readonly backupAgent?: string;
+  /** Whether it can follow another store's archive, and be promoted. */
+  readonly hasStandby?: boolean;
   /** The folder with those of the rollout guard. */
   readonly rolloutGuard?: string;
   /** The file of the module that creates the objects which differ for each installation; see generated-manifests.ts. */

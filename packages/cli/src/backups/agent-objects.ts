@@ -8,15 +8,18 @@ import { agentName } from "../installations/labels.ts";
 import type { Manifest } from "../manifests.ts";
 import { parseImage } from "../releases.ts";
 import { type AgentSettings, annotationsOf, CA_FILE, CA_PATH, MOUNT_PATH } from "./settings.ts";
+import { standbyObjects, withStandbyAccess } from "./standby-objects.ts";
 import { withTrial } from "./trial.ts";
 
 export interface AgentInputs {
-  readonly system: { readonly name: string };
+  readonly system: { readonly name: string; readonly shards?: { readonly lease: string } };
   readonly namespace: string;
   readonly settings: AgentSettings;
   /** The Secret's `data`. One that is not new is left alone, since another tool may manage it. */
   readonly secret: { readonly data: Readonly<Record<string, string>>; readonly isNew: boolean };
   readonly members: readonly Container[];
+  /** The text of a standby's private key, which has a Secret of its own. */
+  readonly standbyKey?: { readonly text: string | undefined; readonly isNew: boolean };
 }
 
 /** Marks the PV and PVC that stand for a folder of this machine. Its value is the system's name. */
@@ -45,7 +48,10 @@ export function agentObjects(manifests: readonly Manifest[], inputs: AgentInputs
     return { ...object, spec: { ...spec, template: podTemplate(spec.template, inputs) } };
   });
   const schedule = settings.variables.BACKUP_TRIAL_SCHEDULE;
-  return [...added, ...(schedule ? withTrial(own, schedule) : own)];
+  const all = [...added, ...(schedule ? withTrial(own, schedule) : own)];
+  if (!settings.variables.STANDBY_URL) return all;
+  const newKey = inputs.standbyKey?.isNew ? inputs.standbyKey.text : undefined;
+  return [...standbyObjects(system, namespace, newKey), ...all.map((object) => withStandbyAccess(system, object))];
 }
 
 /** Pod Security forbids `hostPath` in a pod, but not in a PV. */
@@ -86,9 +92,8 @@ function podTemplate({ metadata, spec }: PodTemplateSpec, inputs: AgentInputs): 
   });
   const volumes = mounts.map(({ volume }) => volume);
   // A pod reads its environment once, so other settings need another pod.
-  const checksum = hashOf(
-    Object.entries({ ...settings.variables, ...secret.data, ...defined({ ca: settings.caBundle }) }).sort(),
-  );
+  const others = defined({ ca: settings.caBundle, key: inputs.standbyKey?.text });
+  const checksum = hashOf(Object.entries({ ...settings.variables, ...secret.data, ...others }).sort());
   return {
     metadata: { ...metadata, annotations: { ...metadata?.annotations, "coracle.dev/settings-checksum": checksum } },
     spec: { ...spec, containers, volumes: [...(spec?.volumes ?? []), ...volumes] },

@@ -1,5 +1,5 @@
 /** Finds a system's backup agent, and asks it how far it is. */
-import type { AgentStatus } from "@coracle/backup/archive";
+import type { AgentStatus, StandbyStatus } from "@coracle/backup/archive";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
@@ -41,7 +41,16 @@ export async function readyPodOf({ deployment }: Agent): Promise<Pod> {
   throw new CliError(items[0] ? `${nameOf(items[0])} ${whyNotReady(items[0])}` : `${name} has no pod`);
 }
 
-export async function askAgent(agent: Agent): Promise<AgentStatus> {
-  const answer = await getFromPod(agent.deployment.kube, await readyPodOf(agent), HEALTH_PORT, "/backups");
-  return JSON.parse(asSeenHere(agent.settings, JSON.stringify(answer))) as AgentStatus;
+async function ask<T>(agent: Agent, path: string): Promise<T> {
+  const answer = await getFromPod(agent.deployment.kube, await readyPodOf(agent), HEALTH_PORT, path);
+  return JSON.parse(asSeenHere(agent.settings, JSON.stringify(answer))) as T;
+}
+
+export const askAgent = (agent: Agent): Promise<AgentStatus> => ask(agent, "/backups");
+
+/** Undefined if it never was a standby, or no longer is one. */
+export async function askStandby(agent: Agent): Promise<StandbyStatus | undefined> {
+  if (!agent.settings.variables.STANDBY_URL) return undefined;
+  const status = await ask<StandbyStatus>(agent, "/standby");
+  return status.state === "ended" ? undefined : status;
 }

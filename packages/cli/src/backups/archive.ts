@@ -21,10 +21,10 @@ export async function backupSystemOf(system: System): Promise<BackupSystem> {
   throw usageError(`${system.name} has no scheduled backups. Nothing was changed.`);
 }
 
-/** The text of the file that `--backup-key` names. Undefined if there is no such file. */
-export async function readKeyFile(file: string): Promise<string | undefined> {
+/** The text of the file that `flag` names. Undefined if there is no such file. */
+export async function readKeyFile(file: string, flag = "--backup-key"): Promise<string | undefined> {
   if (/AGE-SECRET-KEY-|^age1\w{50,}$|^-?$/.test(file))
-    throw usageError("--backup-key takes the name of a file, not the key itself. Nothing was changed.");
+    throw usageError(`${flag} takes the name of a file, not the key itself. Nothing was changed.`);
   return readText(file).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === "ENOENT") return undefined;
     throw usageError(`The backup key ${file} can't be read: ${cause.message}. Nothing was changed.`);

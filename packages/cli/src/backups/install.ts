@@ -12,7 +12,7 @@ import { dryRun } from "../apply/dry-run.ts";
 import { itemName, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
 import { usageError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
-import { agentName } from "../installations/labels.ts";
+import { agentName, standbyKeyName } from "../installations/labels.ts";
 import { renameManifest } from "../installations/rename.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
 import { namingOf } from "../named-system.ts";
@@ -24,8 +24,9 @@ import { resourceFinder } from "../resources.ts";
 import { type Agent, findAgent } from "./agent.ts";
 import { agentObjects, FOLDER_LABEL } from "./agent-objects.ts";
 import { cronJobs } from "./jobs.ts";
-import type { AgentSettings } from "./settings.ts";
+import { type AgentSettings, keysIn } from "./settings.ts";
 import type { Setup, SetupFlags } from "./setup.ts";
+import { STANDBY_KEY_FIELD, standbyObjects } from "./standby-objects.ts";
 import { trialName } from "./trial.ts";
 
 const volumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
@@ -49,8 +50,11 @@ export async function planAgent(
   if (!former && !flags) return undefined;
   const namespace = namespaceOf(deployment);
   const stored = await kube.get(resources.secrets, agentName(system), { namespace }).catch(ignoring("not-found"));
-  const { checkSetup } = await import("./setup.ts");
-  const setup = await checkSetup(system, flags ?? {}, {
+  const isStandby = (flags?.standbyOf ?? former?.settings.variables.STANDBY_URL) !== undefined;
+  const storedKey = isStandby ? await storedStandbyKey(deployment) : undefined;
+  const check = isStandby ? (await import("./standby-setup.ts")).checkStandby : (await import("./setup.ts")).checkSetup;
+  const setup = await check(system, flags ?? {}, {
+    standbyKey: storedKey,
     installed: former?.settings,
     hasSecret: stored !== undefined,
     secret: fromBase64(stored?.data ?? {}),
@@ -63,10 +67,19 @@ export async function planAgent(
   await checkTrialKey(deployment, settings, flags?.backupKey);
   const secret = { data: credentials ? inBase64(credentials) : (stored?.data ?? {}), isNew: credentials !== undefined };
   const members = ofKind(deployment, "StatefulSet").flatMap(({ object }) => podSpecOf(object)?.containers ?? []);
-  const objects = agentObjects(await manifestsOf(deployment), { system, namespace, settings, secret, members });
+  const standbyKey = { text: setup.standby?.key ?? storedKey, isNew: setup.standby?.key !== undefined };
+  const inputs = { system, namespace, settings, secret, members, standbyKey };
+  const objects = agentObjects(await manifestsOf(deployment), inputs);
   const own = await planOnly(deployment, objects);
   await dryRun(own);
   return { ...setup, deployment, own, former };
+}
+
+async function storedStandbyKey(deployment: SystemDeployment): Promise<string | undefined> {
+  const secret = await deployment.kube
+    .get(resources.secrets, standbyKeyName(deployment.system), { namespace: namespaceOf(deployment) })
+    .catch(ignoring("not-found"));
+  return fromBase64(secret?.data ?? {})[STANDBY_KEY_FIELD];
 }
 
 /** A private key gets into the cluster only by the operator's own hand. */
@@ -90,7 +103,7 @@ async function removeTrial({ deployment, settings }: Agent): Promise<void> {
 
 const podSpecOf = (workload: Manifest) => (workload as Deployment).spec?.template.spec;
 
-const inBase64 = (values: Readonly<Record<string, string>>): Record<string, string> =>
+export const inBase64 = (values: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Buffer.from(value).toString("base64")]));
 
 const fromBase64 = (values: Readonly<Record<string, string>>): Record<string, string> =>
@@ -112,7 +125,7 @@ async function planOnly(deployment: SystemDeployment, objects: readonly Manifest
 }
 
 /** Creates the folder and the key on this machine. Resolves with what the user must know about the key. */
-export async function prepareFiles({ settings, newKey, own, former }: AgentPlan): Promise<string[]> {
+export async function prepareFiles({ settings, newKey, own, former, standby }: AgentPlan): Promise<string[]> {
   try {
     if (settings.folder !== undefined) await prepareFolder(settings.folder, own);
     if (newKey) {
@@ -122,9 +135,11 @@ export async function prepareFiles({ settings, newKey, own, former }: AgentPlan)
   } catch (error) {
     throw usageError(`Backups can't be set up: ${(error as Error).message}. Nothing was applied.`);
   }
-  const formerKey = former?.settings.variables.BACKUP_RECIPIENTS;
-  const isKeyReplaced = formerKey && formerKey !== settings.variables.BACKUP_RECIPIENTS;
+  const keys = keysIn(settings.variables.BACKUP_RECIPIENTS);
+  const formerKeys = keysIn(former?.settings.variables.BACKUP_RECIPIENTS);
+  const isKeyReplaced = formerKeys.length > 0 && !formerKeys.some((key) => keys.includes(key));
   return [
+    ...(standby?.notes ?? []),
     newKey && `Created the backup key ${newKey.file}. Keep a copy elsewhere: without it, no backup can be restored.`,
     isKeyReplaced && "The backup key changes. Keep the former one too: the backups so far need it.",
   ].flatMap((note) => note || []);
@@ -144,6 +159,10 @@ async function prepareFolder(folder: string, own: SystemDeployment): Promise<voi
   if (!isEmpty) throw usageError(`${folder} must be empty, or belong to the agent's user ${user} with all its files`);
   await chown(folder, user, -1);
 }
+
+/** From then on, every `up` gives the members what these settings ask for. */
+export const applySettings = ({ own }: AgentPlan, report: (name: string) => void): Promise<void> =>
+  applyAll({ ...own, items: ofKind(own, "ConfigMap", "Secret") }, report);
 
 export async function applyAgent(plan: AgentPlan, report: (name: string) => void): Promise<void> {
   const { deployment, own, settings, former } = plan;
@@ -166,12 +185,18 @@ export async function removeAgent(deployment: SystemDeployment, { keepsSettings 
   if (!agent) return [];
   await removeTrial(agent);
   const namespace = namespaceOf(deployment);
-  const settings = ["Secret", "ConfigMap"].map((kind) => ({
-    apiVersion: "v1",
-    kind,
-    metadata: { name: agentName(system), namespace },
-  }));
-  const objects = [...(await manifestsOf(deployment)), ...(keepsSettings ? [] : settings)];
+  const named = (kind: string, name = agentName(system)) => ({ apiVersion: "v1", kind, metadata: { name, namespace } });
+  const isStandby = agent.settings.variables.STANDBY_URL !== undefined && !deployment.isLabelled;
+  const settings = [
+    named("Secret"),
+    named("ConfigMap"),
+    ...(isStandby ? [named("Secret", standbyKeyName(system))] : []),
+  ];
+  const objects = [
+    ...(await manifestsOf(deployment)),
+    ...(isStandby ? standbyObjects(system, namespace) : []),
+    ...(keepsSettings ? [] : settings),
+  ];
   const items = (await withoutOthers(deployment, (await planOnly(deployment, objects)).items)).toReversed();
   for (const item of items)
     await kube

@@ -102,7 +102,7 @@ function advise(error: Error): never {
 }
 
 /** Resolves with undefined once the agent has a base backup and the log of every shard, or else with the reason. */
-async function untilArchived(
+export async function untilArchived(
   agent: Agent,
   isRestored: (status: AgentStatus) => boolean,
   onShards: (shards: AgentStatus["shards"]) => void,

@@ -12,6 +12,8 @@ export interface AgentSettings {
   readonly claim?: string | undefined;
   /** The certificates of the bucket's CA. They are in `binaryData`, which does not become a variable. */
   readonly caBundle?: string | undefined;
+  /** The public keys in `BACKUP_RECIPIENTS` that are not those of `--backup-key`. They outlast a change of that. */
+  readonly addedRecipients?: readonly string[] | undefined;
 }
 
 export const MOUNT_PATH = "/backups";
@@ -23,6 +25,9 @@ export const HOST_NAME = "host.coracle.internal";
 
 const FOLDER_ANNOTATION = "coracle.dev/backup-folder";
 const CLAIM_ANNOTATION = "coracle.dev/backup-claim";
+const RECIPIENTS_ANNOTATION = "coracle.dev/added-recipients";
+
+export const keysIn = (text: string | undefined): string[] => text?.match(/[^\s,]+/g) ?? [];
 
 export function settingsIn({ metadata, data = {}, binaryData }: ConfigMap): AgentSettings {
   // Somebody may have edited the URL, and left the annotations.
@@ -33,18 +38,24 @@ export function settingsIn({ metadata, data = {}, binaryData }: ConfigMap): Agen
     caBundle,
     folder: annotations?.[FOLDER_ANNOTATION],
     claim: annotations?.[CLAIM_ANNOTATION],
+    addedRecipients: metadata?.annotations?.[RECIPIENTS_ANNOTATION]?.split(","),
   };
 }
 
-export const annotationsOf = ({ folder, claim }: AgentSettings): Record<string, string> =>
-  defined({ [FOLDER_ANNOTATION]: folder, [CLAIM_ANNOTATION]: claim });
+export const annotationsOf = ({ folder, claim, addedRecipients }: AgentSettings): Record<string, string> =>
+  defined({ [FOLDER_ANNOTATION]: folder, [CLAIM_ANNOTATION]: claim, [RECIPIENTS_ANNOTATION]: addedRecipients?.join() });
 
 /** Replaces the pod's names for the destination by those that work on this machine. */
 export function asSeenHere({ folder }: AgentSettings, text: string): string {
-  if (folder === undefined) return text.replaceAll(HOST_NAME, "127.0.0.1");
-  return text
+  const direct = text.replaceAll(HOST_NAME, "127.0.0.1");
+  if (folder === undefined) return direct;
+  return direct
     .replaceAll(MOUNT_URL, () => pathToFileURL(folder).href)
     .replaceAll(`folder ${MOUNT_PATH} `, () => `folder ${encodeURI(folder)} `);
 }
 
 export const urlOf = (settings: AgentSettings): string => asSeenHere(settings, settings.variables.BACKUP_URL ?? "");
+
+/** The archive that it was set up to follow. The setting stays after a promotion. */
+export const standbyUrlOf = (settings: AgentSettings): string | undefined =>
+  asSeenHere(settings, settings.variables.STANDBY_URL ?? "") || undefined;

@@ -24,11 +24,13 @@ import { type CliError, usageError } from "../errors.ts";
 import type { System } from "../systems.ts";
 import { backupSystemOf, readKeyFile } from "./archive.ts";
 import { type Route, routeOf, withRoute } from "./route.ts";
-import { type AgentSettings, HOST_NAME, MOUNT_URL, urlOf } from "./settings.ts";
+import { type AgentSettings, HOST_NAME, keysIn, MOUNT_URL, urlOf } from "./settings.ts";
 
 export interface SetupFlags {
   readonly backupTo?: string;
   readonly backupKey?: string;
+  /** Public keys with commas between them, or `off`. */
+  readonly backupRecipient?: string;
   readonly backupSchedule?: string;
   readonly backupInterval?: string;
   readonly backupRetention?: string;
@@ -37,6 +39,9 @@ export interface SetupFlags {
   readonly backupCa?: string;
   readonly backupProxy?: string;
   readonly backupNoProxy?: string;
+  readonly standbyOf?: string;
+  readonly standbyKey?: string;
+  readonly standbyStore?: string;
 }
 
 export interface SetupFacts {
@@ -44,6 +49,8 @@ export interface SetupFacts {
   readonly hasSecret: boolean;
   /** Its content. */
   readonly secret?: Readonly<Record<string, string>>;
+  /** The private key that a standby has already. */
+  readonly standbyKey?: string | undefined;
   /** The embedded cluster's folder. Undefined for another cluster. */
   readonly clusterDir: string | undefined;
   readonly env: NodeJS.ProcessEnv;
@@ -55,12 +62,22 @@ export interface Setup {
   readonly credentials?: Readonly<Record<string, string>> | undefined;
   /** A private key that is still to be written. */
   readonly newKey?: { readonly file: string; readonly text: string } | undefined;
+  readonly standby?: StandbySetup | undefined;
+}
+
+/** What `--standby-of` adds. */
+export interface StandbySetup {
+  /** The text of its private key, if that is to replace the one in its Secret. */
+  readonly key?: string | undefined;
+  /** Undefined if this machine can't read the archive. */
+  readonly source?: { readonly store: string; readonly shards: readonly number[] } | undefined;
+  readonly notes: readonly string[];
 }
 
 const PROBE_TIMEOUT_MS = 10_000;
 const LOOPBACK_ENDPOINT = /(?<=[?&]endpoint=https?(?::\/\/|%3A%2F%2F))(?:127\.0\.0\.1|localhost)(?![\w.-])/i;
 
-const refusal = (reason: string): CliError => usageError(`${reason} Nothing was changed.`);
+export const refusal = (reason: string): CliError => usageError(`${reason} Nothing was changed.`);
 
 export async function checkSetup(system: System, flags: SetupFlags, facts: SetupFacts): Promise<Setup> {
   const { backupTo, backupKey, backupSchedule, backupInterval, backupRetention, backupClaim, backupTrial } = flags;
@@ -76,6 +93,7 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
   const base = destination?.settings ?? facts.installed;
   if (!base) throw refusal(`${system.name} has no destination for backups yet. Name one with --backup-to URL.`);
   const key = backupKey === undefined ? undefined : await keyIn(backupKey, facts.installed);
+  const { recipients, added } = await recipientsOf(flags, key?.recipients, facts.installed);
   const variables: Record<string, string> = {
     ...facts.installed?.variables,
     ...base.variables,
@@ -84,14 +102,14 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
       BACKUP_INTERVAL: backupInterval,
       BACKUP_RETENTION: backupRetention,
       BACKUP_TRIAL_SCHEDULE: backupTrial === "off" ? "" : backupTrial,
-      BACKUP_RECIPIENTS: key?.recipients.join("\n"),
+      BACKUP_RECIPIENTS: (key ?? flags.backupRecipient) && recipients.join("\n"),
     }),
   };
-  if (facts.clusterDir !== undefined && variables.BACKUP_URL)
-    variables.BACKUP_URL = urlInPod(variables.BACKUP_URL, route);
+  for (const name of ["BACKUP_URL", "STANDBY_URL"])
+    if (facts.clusterDir !== undefined && variables[name]) variables[name] = urlInPod(variables[name], route);
   const routed = withRoute(route, variables, destination?.credentials ?? facts.secret ?? {});
-  const settings = { ...base, variables: routed.variables, caBundle: route.caBundle };
-  const recipients = variables.BACKUP_RECIPIENTS?.match(/\S+/g) ?? [];
+  const addedRecipients = added.length > 0 ? added : undefined;
+  const settings = { ...base, variables: routed.variables, caBundle: route.caBundle, addedRecipients };
   checkEncryption(await backupSystemOf(system), parseDestination(urlOf(settings)), recipients);
   if (destination?.credentials) {
     const env = { AWS_REGION: variables.AWS_REGION, ...destination.credentials };
@@ -101,15 +119,33 @@ export async function checkSetup(system: System, flags: SetupFlags, facts: Setup
   return { settings, credentials: isSecretNew ? routed.secret : undefined, newKey: key?.newKey };
 }
 
+/** `own` replaces the keys of an earlier `--backup-key`. */
+async function recipientsOf(
+  { backupRecipient: given }: SetupFlags,
+  own: readonly string[] | undefined,
+  installed: AgentSettings | undefined,
+) {
+  const inUse = keysIn(installed?.variables.BACKUP_RECIPIENTS);
+  const earlier = inUse.filter((key) => installed?.addedRecipients?.includes(key));
+  const main = own ?? inUse.filter((key) => !earlier.includes(key));
+  if (given !== undefined && main.length === 0)
+    throw refusal("--backup-recipient adds a key to encrypted backups, and these are not. Add --backup-key FILE.");
+  if (given !== undefined && given !== "off" && !/^age1\w+(,age1\w+)*$/.test(given))
+    throw refusal("--backup-recipient takes a public key, which begins with age1. `age-keygen -y FILE` prints it.");
+  const more = given === undefined || given === "off" ? [] : await parseRecipients(given, "--backup-recipient");
+  const added = given === "off" ? [] : [...new Set([...earlier, ...more])].filter((key) => !main.includes(key));
+  return { recipients: [...main, ...added], added };
+}
+
 /** Pods of the embedded cluster have their own name for this machine, which a proxy does not know. */
-function urlInPod(url: string, { proxies }: Route): string {
+export function urlInPod(url: string, { proxies }: Route): string {
   const direct = url.replace(LOOPBACK_ENDPOINT, HOST_NAME);
   const endpoint = URL.parse(URL.parse(direct)?.searchParams.get("endpoint") ?? "");
   return endpoint && proxyFor(proxies, endpoint) ? url.replace(HOST_NAME, "127.0.0.1") : direct;
 }
 
 /** This machine takes the agent's proxy only if the agent runs here. */
-function probeOptions({ proxies, caBundle }: Route, { env, clusterDir }: SetupFacts) {
+export function probeOptions({ proxies, caBundle }: Route, { env, clusterDir }: SetupFacts) {
   const here = Object.entries(proxies).map(([name, value]) => [name, value.replaceAll(HOST_NAME, "127.0.0.1")]);
   const ofAws = Object.entries(env).filter(([name]) => name.startsWith("AWS_"));
   return {
@@ -119,7 +155,7 @@ function probeOptions({ proxies, caBundle }: Route, { env, clusterDir }: SetupFa
   };
 }
 
-function destinationOf(url: string, claim: string | undefined, facts: SetupFacts): Setup {
+export function destinationOf(url: string, claim: string | undefined, facts: SetupFacts): Setup {
   const destination = parseDestination(url);
   // A single word is more likely a bucket's name or a mistyped `off`.
   if (!isDestinationUrl(url) && !/^[.~]|\//.test(url) && !existsSync(url))
@@ -205,8 +241,12 @@ async function probeBucket(system: System, url: string, route: Route, facts: Set
     await bucket.folders(`${system.name}/`);
   } catch (error) {
     if (!isBackupError(error)) throw error;
-    const mayBeInCluster = url.includes("endpoint=") && !LOOPBACK_ENDPOINT.test(url);
-    const hasOwnProxy = facts.clusterDir === undefined && route.proxies.HTTPS_PROXY !== undefined;
-    if (error.code !== "unavailable" || !(mayBeInCluster || hasOwnProxy)) throw refusal(error.message);
+    if (error.code !== "unavailable" || !mayBeOnlyForPods(url, route, facts)) throw refusal(error.message);
   }
+}
+
+/** Whether pods may reach a bucket that this machine does not. */
+export function mayBeOnlyForPods(url: string, route: Route, { clusterDir }: SetupFacts): boolean {
+  const mayBeInCluster = url.includes("endpoint=") && !LOOPBACK_ENDPOINT.test(url);
+  return mayBeInCluster || (clusterDir === undefined && route.proxies.HTTPS_PROXY !== undefined);
 }

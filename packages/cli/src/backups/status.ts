@@ -1,16 +1,19 @@
 /** What `status` and the dashboard say about a system's backups. */
 import { formatBytes } from "@coracle/backup";
-import type { AgentStatus } from "@coracle/backup/archive";
+import type { AgentStatus, SuccessionStatus } from "@coracle/backup/archive";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { ageText } from "../integrity/status.ts";
 import { ignoring } from "../objects.ts";
 import { askAgent, findAgent } from "./agent.ts";
 import { cronJobs } from "./jobs.ts";
+import { type StandbyReport, standbyLines, standbyReportOf } from "./standby-status.ts";
 
 export type BackupStatus =
   /** No destination is set. `inClusterAgeMs` is the age of the last backup that the system's CronJob took. */
   | { readonly state: "none"; readonly inClusterAgeMs?: number; readonly isChart?: true }
   | { readonly state: "unknown"; readonly problem: string }
+  /** A standby has no backups of its own. */
+  | { readonly state: "standby"; readonly standby: StandbyReport }
   | (Report & { readonly state: "pending" })
   | (Report & {
       readonly state: "restorable";
@@ -29,6 +32,8 @@ interface Report {
   /** Set while base backups are under way: how much of them is uploaded. */
   readonly uploadedBytes?: number;
   readonly warnings?: readonly string[];
+  /** Set if a standby has taken the store's place, or it began as one. */
+  readonly succession?: SuccessionStatus;
 }
 
 /** For this long, `status` names an object that the archive has lost. */
@@ -39,7 +44,9 @@ export async function backupStatusOf(deployment: SystemDeployment): Promise<Back
   if (deployment.system.backupAgent === undefined) return undefined;
   try {
     const agent = await findAgent(deployment);
-    return agent ? statusFrom(await askAgent(agent)) : await statusWithoutAgent(deployment);
+    if (!agent) return await statusWithoutAgent(deployment);
+    const standby = await standbyReportOf(agent);
+    return standby ? { state: "standby", standby } : statusFrom(await askAgent(agent));
   } catch (error) {
     return { state: "unknown", problem: (error as Error).message };
   }
@@ -58,6 +65,7 @@ export function statusFrom(status: AgentStatus): BackupStatus {
     ...(present.length + former.length > 0 && { keys: { present, former } }),
     ...(findings?.trialAtMs && { trialAgeMs: Math.max(0, nowMs - findings.trialAtMs) }),
     ...(warnings.length > 0 && { warnings }),
+    ...(status.succession && { succession: status.succession }),
   };
   if (restorableAtMs === null) return { state: "pending", ...common };
   const restorableAt = new Date(restorableAtMs).toISOString();
@@ -80,6 +88,7 @@ async function statusWithoutAgent(deployment: SystemDeployment): Promise<BackupS
 }
 
 export function backupLines(status: BackupStatus): string[] {
+  if (status.state === "standby") return standbyLines(status.standby);
   if (status.state === "unknown") return [`Backups: unknown: ${status.problem}`];
   if (status.state === "none") {
     const { inClusterAgeMs: ageMs } = status;

@@ -31,6 +31,11 @@ export const upCommand: CommandDefinition = {
       flags: "--backup-key <file>",
       description: "encrypt backups with this age key, which is created if there is none yet",
     },
+    {
+      flags: "--backup-recipient <key>",
+      description: "encrypt backups for this public key too, such as a standby's; off removes all that were added",
+      isList: true,
+    },
     { flags: "--backup-schedule <cron>", description: "when to take base backups, in UTC" },
     { flags: "--backup-interval <time>", description: "how often to archive the log, from 100ms to 10s (default 1s)" },
     { flags: "--backup-retention <age>", description: "how far back a restore can go, such as 30d" },
@@ -45,6 +50,16 @@ export const upCommand: CommandDefinition = {
     },
     { flags: "--backup-proxy <url>", description: "the agent reaches the bucket through this proxy; off ends that" },
     { flags: "--backup-no-proxy <hosts>", description: "the hosts that it reaches directly, as in NO_PROXY" },
+    {
+      flags: "--standby-of <url>",
+      description: "serve no client, and follow the store that backs up to this URL (also the default of --backup-to)",
+    },
+    { flags: "--standby-key <file>", description: "the standby's own age key, which is created if there is none yet" },
+    { flags: "--standby-store <id>", description: "which store to follow, if the archive has several" },
+    {
+      flags: "--yes",
+      description: "with --standby-of, delete the data of a closed store or a rehearsal without asking",
+    },
   ],
   examples: [
     "coracle up kvstore",
@@ -52,6 +67,7 @@ export const upCommand: CommandDefinition = {
     "coracle up ./my-chart --release notes --values test.yaml",
     "coracle up kvstore --context staging",
     "coracle up kvstore --backup-to s3://acme-backups/prod --backup-key backup.key",
+    "coracle up kvstore --context west --standby-of s3://acme-backups/prod --standby-key standby.key",
   ],
   json: true,
   run: async (call, args) =>
@@ -132,5 +148,31 @@ export const backupCommands: readonly CommandDefinition[] = [
     ],
     json: true,
     run: async (...call) => (await import("./restore.ts")).restore(...call),
+  },
+  {
+    usage: "promote <system>",
+    summary: "make a standby serve in place of the store that it follows, or open a closed store again",
+    options: [
+      context,
+      namespace,
+      release,
+      { flags: "--dry-run", description: "check, and say how much would be lost, but change nothing" },
+      { flags: "--planned", description: "close the running source first, and lose nothing" },
+      { flags: "--rehearsal", description: "serve as a copy, and leave the source open" },
+      { flags: "--force", description: "go on although the source is alive, or the archive can't be written" },
+      {
+        flags: "--take-credentials",
+        description: "first give the agent this shell's AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+      },
+      { flags: "--yes", description: "do not ask" },
+      { flags: "--timeout <seconds>", description: "how long to wait for the pods (default 600)" },
+    ],
+    examples: [
+      "coracle promote kvstore --context west --dry-run",
+      "coracle promote kvstore --context west --planned",
+      "coracle promote whitewater --context west --take-credentials --yes",
+    ],
+    json: true,
+    run: async (...call) => (await import("./promote.ts")).promote(...call),
   },
 ];

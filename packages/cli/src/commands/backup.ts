@@ -14,6 +14,7 @@ import { usageError } from "../errors.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { titleOf } from "../installations/labels.ts";
 import { ignoring } from "../objects.ts";
+import { refuseStandby } from "../standby/refuse.ts";
 import type { System } from "../systems.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
@@ -29,6 +30,7 @@ export async function backup(call: CommandContext, [name = ""]: readonly string[
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system);
   await requireInstalled(call, deployment);
+  await refuseStandby(call, deployment, "has nothing of its own to back up");
   const step = stepsOf(call, deployment);
   const title = `Back up ${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)}`;
   const saved = await step(title, (context) => save(call, deployment.system, context));

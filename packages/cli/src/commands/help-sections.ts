@@ -7,7 +7,7 @@
 export const TASKS: Readonly<Record<string, readonly string[]>> = {
   "Commands to run a system": ["doctor", "up", "status", "logs", "dashboard", "down"],
   "Commands to maintain it": ["switchover", "scale", "compact", "verify", "replace-disk"],
-  "Commands to back up and restore": ["backup", "backups", "restore"],
+  "Commands to back up and restore": ["backup", "backups", "restore", "promote"],
   "Commands for an emergency": ["accept-loss", "skip-entry"],
   "Commands to inspect a bridge (mezo, mojave)": ["transfer", "audit", "cover"],
   "Commands to test a failover": ["drill", "fault"],

@@ -18,6 +18,7 @@ import { type Kept, keepCopies } from "../losses/keep.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects.ts";
 import { adviseOnInterrupt } from "../progress.ts";
+import { refuseStandby } from "../standby/refuse.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -36,6 +37,7 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system, { isDestructive: true });
   await requireInstalled(call, deployment);
+  await refuseStandby(call, deployment, "takes its data only from the archive that it follows");
   // A chart may have left out the CronJob.
   const source = request.source === "job" && !deployment.system.restore ? "local" : request.source;
   const requested = { ...request, source, clusterRef: call, deployment, step: stepsOf(call, deployment) };

@@ -11,7 +11,10 @@ import type { CommandContext } from "./types.ts";
 
 /** Every drill has a supervisor, since every drill may be killed. */
 export async function supervisedDrill(call: CommandContext, args: readonly string[]): Promise<void> {
-  if (isSupervised) return (await import("./drill.ts")).drill(call, args);
+  if (isSupervised) {
+    await (await import("../standby/refuse.ts")).refuseDrill(call, args[0] ?? "");
+    return (await import("./drill.ts")).drill(call, args);
+  }
   using _ = catchInterrupts();
   const { exitCode = INTERRUPTED, failure } = await supervise(process.argv.slice(2));
   if (failure) writeErr(`${failure}\n`);

@@ -4,7 +4,7 @@ import { backupContextOf } from "../backup-context.ts";
 import { waitForFirstBackup } from "../backups/first-backup.ts";
 import { type AgentPlan, applyAgent, planAgent, prepareFiles, removeAgent } from "../backups/install.ts";
 import { recordEarlierRestore } from "../backups/lineage.ts";
-import { urlOf } from "../backups/settings.ts";
+import { standbyUrlOf, urlOf } from "../backups/settings.ts";
 import type { SetupFlags } from "../backups/setup.ts";
 import type { BackupStatus } from "../backups/status.ts";
 import { connect } from "../connect.ts";
@@ -13,19 +13,22 @@ import { namespaceOf, planDeployment } from "../deployment.ts";
 import { inspectCapacity, inspectImages, isEmbeddedCluster } from "../doctor/cluster-facts.ts";
 import { findingsText } from "../doctor/findings-text.ts";
 import { lowestPortOf, lowPorts } from "../doctor/low-ports.ts";
-import { usageError } from "../errors.ts";
+import { CliError, usageError } from "../errors.ts";
 import { findExactly } from "../find-deployment.ts";
 import { createMissing } from "../generated-manifests.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { contextMismatch } from "../namespaces/choose.ts";
 import { timeoutOption } from "../options.ts";
 import { refuseOverwrite } from "../ownership.ts";
-import { runStep } from "../progress.ts";
+import { adviseOnInterrupt, runStep } from "../progress.ts";
 import { withoutPublicPulls } from "../pull-policy.ts";
 import { refuseDowngrade } from "../releases.ts";
 import { holdForNewGuard, withRolloutGuard } from "../rollout-guard.ts";
 import { withShards } from "../shards.ts";
-import { summarize, summaryText } from "../summary.ts";
+import { waitForCopies } from "../standby/copies.ts";
+import { noStandby } from "../standby/refuse.ts";
+import { checkStart, planStandby } from "../standby/start.ts";
+import { backupFields, summarize, summaryText } from "../summary.ts";
 import type { System } from "../systems.ts";
 import { waitUntilServing } from "../wait.ts";
 import { rememberValues, requireManifests, systemOf } from "./system-options.ts";
@@ -53,13 +56,16 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   const planned = await planDeployment(kube, system);
   const found = await findExactly(planned);
   await refuseOverwrite(found, options.force === true);
-  const sharded = await withShards({ ...planned, neighbours: found.neighbours ?? [] });
+  const start = await checkStart(call, found, backupFlags);
+  const plain = { ...planned, neighbours: found.neighbours ?? [] };
+  const sharded = await withShards(plain);
   const pullsImages = !isEmbedded && !(await isEmbeddedCluster(kube));
   const deployment = pullsImages ? withoutPublicPulls(sharded) : sharded;
   const mismatch = contextMismatch(kube, system, namespaceOf(deployment));
   if (mismatch) writeErr(`${mismatch}\n`);
   await refuseDowngrade(deployment);
   const agent = backupFlags === "off" ? undefined : await planAgent(call, deployment, backupFlags);
+  const standby = await planStandby(call, start, agent);
   const objects = deployment.items.map(({ object }) => object);
   const warnings = [
     ...(daemon ? lowPorts(objects, await lowestPortOf(daemon)) : await inspectImages(deployment)),
@@ -68,19 +74,25 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   if (warnings.length > 0) writeErr(`${findingsText(warnings)}\n`);
   if (agent) for (const note of await prepareFiles(agent)) writeErr(`${note}\n`);
   await rememberFolder(home, system);
-  const applied = pullsImages ? withoutPublicPulls(await withRolloutGuard(sharded)) : deployment;
+  const members = standby ? await standby.membersOf(plain) : sharded;
+  const applied = pullsImages ? withoutPublicPulls(await withRolloutGuard(members)) : members;
   await runStep(`Apply ${system.name}`, (report) =>
     applyAll(applied, report, async () => {
       await createMissing(deployment, call, report);
+      await standby?.writeSettings(report);
       await holdForNewGuard(applied);
     }),
   );
   await rememberValues(call, system);
   if (backupFlags === "off") await runStep("Remove the backup agent; its backups stay", () => removeAgent(deployment));
-  const serving = await runStep("Wait until it serves", (report) =>
-    waitUntilServing(deployment, () => summarize(deployment, call), { timeoutMs, report, isEmbedded }),
+  const inspect = () => summarize(members, call);
+  const serving = await runStep(standby ? "Wait until its members run" : "Wait until it serves", (report) =>
+    waitUntilServing(members, inspect, { timeoutMs, report, isEmbedded }),
   );
-  const summary = agent ? { ...serving, backups: await startBackups(call, agent, timeoutMs) } : serving;
+  const isFollowing = agent && standby && (await startStandby(call, agent, timeoutMs));
+  const backups = agent && !isFollowing ? await startBackups(call, agent, timeoutMs) : undefined;
+  // Whether it is a standby shows only once the agent runs.
+  const summary = standby ? await inspect() : { ...serving, ...backupFields(backups) };
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   // Pods of manifests without settings are shown by namespace.
   const folderView = system.service ? encodeURIComponent(system.manifests) : `${summary.namespaces[0] ?? "default"}/`;
@@ -91,13 +103,39 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   output.result(summary, () => `\n${summaryText(summary)}${dashboard}\n\nUp after ${seconds} s.`);
 }
 
-function backupFlagsOf({ name, backupAgent }: System, options: OptionValues): SetupFlags | "off" | undefined {
-  const given = Object.keys(options).filter((option) => option.startsWith("backup"));
+function backupFlagsOf(
+  { name, backupAgent, hasStandby }: System,
+  options: OptionValues,
+): SetupFlags | "off" | undefined {
+  const given = Object.keys(options).filter((option) => /^(backup|standby)/.test(option));
   if (given.length === 0) return undefined;
+  if (given.some((option) => option.startsWith("standby"))) {
+    if (!hasStandby) throw noStandby(name);
+    if (options.standbyOf === undefined)
+      throw usageError("--standby-key and --standby-store need --standby-of URL. Nothing was changed.");
+    if (options.backupTo === "off")
+      throw usageError(
+        "A standby is backed up once it is promoted, so it takes no --backup-to off. Nothing was changed.",
+      );
+  }
   if (!backupAgent) throw usageError(`${name} has no backup agent, so the --backup options don't apply.`);
   if (options.backupTo !== "off") return options as SetupFlags;
   if (given.length > 1) throw usageError("--backup-to off takes no other --backup option. Nothing was changed.");
   return "off";
+}
+
+/** Resolves with false if it has been promoted. */
+async function startStandby(call: CommandContext, agent: AgentPlan, timeoutMs: number): Promise<boolean> {
+  const isFollowing = await adviseOnInterrupt(
+    "The standby goes on by itself. coracle status shows how far it is.",
+    () =>
+      runStep(`Follow ${standbyUrlOf(agent.settings)}`, async (report) => {
+        await applyAgent(agent, report);
+        return waitForCopies(agent, { timeoutMs, report });
+      }),
+  );
+  if (isFollowing || call.options.standbyOf === undefined) return isFollowing;
+  throw new CliError(`${agent.deployment.system.name} has data of its own, so it follows nothing. See coracle status.`);
 }
 
 /** This comes after the members serve, so that a new agent never meets members of an older release. */

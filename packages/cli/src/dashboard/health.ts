@@ -1,5 +1,6 @@
 /** Summarises a system's health in one sentence, for the dashboard. Pure. */
 import type { ShardsReport } from "@coracle/kube/shards";
+import { successionLines } from "../backups/standby-status.ts";
 import { type BackupStatus, backupLines } from "../backups/status.ts";
 import type { Health, PodRow } from "./protocol.ts";
 
@@ -25,9 +26,13 @@ export function healthOf(
 }
 
 export function backupHealthOf(status: BackupStatus): Health {
-  const text = backupLines(status)
+  const succession = "succession" in status ? status.succession : undefined;
+  const text = [...(succession ? successionLines(succession) : []), ...backupLines(status)]
     .map((line) => line.trim())
     .join(". ");
+  if (status.state === "standby")
+    return { state: ["starting", "following"].includes(status.standby.state) ? "waiting" : "ill", text };
+  if (succession?.successor || succession?.isParentServing) return { state: "ill", text };
   if ("problem" in status || "warnings" in status) return { state: "ill", text };
   return { state: status.state === "restorable" ? "well" : "waiting", text };
 }

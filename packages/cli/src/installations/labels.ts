@@ -28,3 +28,6 @@ export const guardName = ({ name, installation = name }: NamedSystem): string =>
 
 /** The name of the backup agent's Deployment, ConfigMap and Secret, and its label `app`. */
 export const agentName = ({ name, installation = name }: NamedSystem): string => `${installation}-backup-agent`;
+
+/** The name of the Secret in which `up` keeps a standby's private key. */
+export const standbyKeyName = ({ name, installation = name }: NamedSystem): string => `${installation}-standby-key`;

@@ -1,0 +1,166 @@
+/** Checks `up --standby-of` against the archive that it names. It changes nothing, but may create the standby's key. */
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { isBackupError } from "@coracle/backup";
+import {
+  generateKeyFile,
+  listBackups,
+  openBackups,
+  parseDestination,
+  parseIdentities,
+  parseRecipients,
+  storeOf,
+} from "@coracle/backup/archive";
+import { defined, messageOf } from "@coracle/base";
+import { replaceFile } from "@coracle/base/files";
+import { quoted } from "@coracle/base/quote";
+import { CliError } from "../errors.ts";
+import type { System } from "../systems.ts";
+import { readKeyFile } from "./archive.ts";
+import { type Route, routeOf } from "./route.ts";
+import { type AgentSettings, keysIn, standbyUrlOf, urlOf } from "./settings.ts";
+import {
+  checkSetup,
+  destinationOf,
+  mayBeOnlyForPods,
+  probeOptions,
+  refusal,
+  type Setup,
+  type SetupFacts,
+  type SetupFlags,
+  urlInPod,
+} from "./setup.ts";
+
+interface Source {
+  readonly store: string;
+  readonly shards: readonly number[];
+  readonly recipients: readonly string[];
+}
+
+/** Like `checkSetup`, for an installation that is to be a standby, or was set up as one. */
+export async function checkStandby(system: System, flags: SetupFlags, facts: SetupFacts): Promise<Setup> {
+  const { standbyOf, standbyStore } = flags;
+  if (standbyOf === undefined) return keepSource(await checkSetup(system, flags, facts), facts.installed);
+  const backupTo = flags.backupTo ?? (hasOwnDestination(facts.installed) ? undefined : standbyOf);
+  const isBucket = parseDestination(standbyOf).kind === "bucket";
+  const followed = destinationOf(standbyOf, isBucket ? undefined : flags.backupClaim, facts);
+  const route = await routeOf(flags, facts, isBucket);
+  const setup = await checkSetup(system, { ...flags, ...defined({ backupTo }) }, facts);
+  const url = urlOf(followed.settings);
+  if (!isBucket && url !== urlOf(setup.settings))
+    throw refusal(`A standby of a folder is backed up to the same folder. Use --backup-to ${quoted(standbyOf)}.`);
+  if (isBucket && parseDestination(urlOf(setup.settings)).kind === "folder")
+    throw refusal("A standby of a bucket is backed up to a bucket. Name one with --backup-to, or leave that out.");
+  const source = followed.settings.claim ? undefined : await readSource(system, url, standbyStore, route, facts);
+  const key = await keyOf(flags.standbyKey, facts.standbyKey, source, url);
+  if (source && key) requireRecipient(system, source, key, url);
+
+  const { STANDBY_STORE: _, ...others } = setup.settings.variables;
+  const podUrl = followed.settings.variables.BACKUP_URL ?? "";
+  const variables = {
+    ...others,
+    STANDBY_URL: facts.clusterDir === undefined ? podUrl : urlInPod(podUrl, route),
+    ...defined({ STANDBY_STORE: standbyStore }),
+  };
+  const settings = withRecipients({ ...setup.settings, variables }, flags, source, key?.recipients ?? []);
+  const unread = `This machine can't read ${url}, so the source's shards and keys are not checked. Once promoted, the store is ${key ? `encrypted for ${keysIn(settings.variables.BACKUP_RECIPIENTS).join(" and ")}` : "backed up as the --backup options say"}.`;
+  const notes = [...(key?.note ? [key.note] : []), ...(source ? [] : [unread])];
+  return { ...setup, settings, standby: { source, notes, key: flags.standbyKey && key?.text } };
+}
+
+const hasOwnDestination = (installed: AgentSettings | undefined): boolean =>
+  installed !== undefined && (standbyUrlOf(installed) ?? urlOf(installed)) !== urlOf(installed);
+
+/** The agent has one folder. If another takes its place, the setting must not come to mean that one. */
+function keepSource(setup: Setup, installed: AgentSettings | undefined): Setup {
+  const { STANDBY_URL: url, STANDBY_STORE: _, ...variables } = setup.settings.variables;
+  if (!installed || !url?.startsWith("file:") || urlOf(installed) === urlOf(setup.settings)) return setup;
+  return { ...setup, settings: { ...setup.settings, variables } };
+}
+
+/** Undefined if only the agent can tell. */
+async function readSource(
+  system: System,
+  url: string,
+  store: string | undefined,
+  route: Route,
+  facts: SetupFacts,
+): Promise<Source | undefined> {
+  const hasCredentials = facts.env.AWS_ACCESS_KEY_ID !== undefined;
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = facts.secret ?? {};
+  const env = { ...facts.env, ...(!hasCredentials && defined({ AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY })) };
+  // The agent may have a workload identity, which this machine lacks.
+  if (parseDestination(url).kind === "bucket" && env.AWS_ACCESS_KEY_ID === undefined) return undefined;
+  try {
+    using destination = await openBackups(url, { system: system.name }, probeOptions(route, { ...facts, env }));
+    const listing = await listBackups(system.name, { destination, store: storeOf(destination, store) });
+    const chosen = listing.stores.find((each) => each.store === listing.latest?.store) ?? listing.stores.at(-1);
+    if (!chosen) throw refusal(listing.text);
+    return { store: chosen.store, shards: chosen.shards, recipients: chosen.recipients ?? [] };
+  } catch (error) {
+    if (!isBackupError(error)) throw error;
+    if (error.code === "unavailable" && mayBeOnlyForPods(url, route, facts)) return undefined;
+    throw refusal(error.message.replaceAll("--store ", "--standby-store "));
+  }
+}
+
+interface Key {
+  readonly text: string;
+  readonly recipients: readonly string[];
+  readonly note?: string | undefined;
+}
+
+/** A new key is written at once, since the source must be given its public half before anything else can happen. */
+async function keyOf(
+  file: string | undefined,
+  stored: string | undefined,
+  source: Source | undefined,
+  url: string,
+): Promise<Key | undefined> {
+  if (file === undefined) {
+    if (stored) return { text: stored, recipients: await parseRecipients(stored, "The standby's Secret") };
+    if (!source?.recipients.length) return undefined;
+    throw refusal(`${url} is encrypted. Give the standby a key of its own, which is created: --standby-key FILE.`);
+  }
+  const existing = await readKeyFile(file, "--standby-key");
+  const text = existing ?? (await generateKeyFile());
+  const recipients = await parseRecipients(parseIdentities(text, file).join("\n"), file);
+  if (existing !== undefined) return { text, recipients };
+  try {
+    await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+    await replaceFile(file, text, { overwrite: false });
+  } catch (error) {
+    throw refusal(`The standby's key can't be created: ${messageOf(error)}.`);
+  }
+  return { text, recipients, note: `Created the standby's key ${file}.` };
+}
+
+function requireRecipient({ name }: System, { recipients }: Source, key: Key, url: string): void {
+  if (recipients.length === 0 || key.recipients.some((own) => recipients.includes(own))) return;
+  const lines = [
+    key.note,
+    `The newest base backup in ${url} is not encrypted for the standby's key. Nothing was applied.`,
+    "Run this at the source, or add the key to its chart's backup.recipients:",
+    `  coracle up ${name} --backup-recipient ${key.recipients[0]}`,
+    "It takes a new base backup. Then run this command again.",
+  ];
+  throw new CliError(lines.filter(Boolean).join("\n"));
+}
+
+/** Whoever can read the source's backups can read the promoted store's, unless `--backup-key` says otherwise. */
+function withRecipients(
+  settings: AgentSettings,
+  { backupKey }: SetupFlags,
+  source: Source | undefined,
+  own: readonly string[],
+): AgentSettings {
+  const present = keysIn(settings.variables.BACKUP_RECIPIENTS);
+  const all = [...new Set([...present, ...(backupKey === undefined ? (source?.recipients ?? []) : []), ...own])];
+  if (all.length === 0) return settings;
+  const added = all.filter((key) => own.includes(key) || settings.addedRecipients?.includes(key));
+  return {
+    ...settings,
+    variables: { ...settings.variables, BACKUP_RECIPIENTS: all.join("\n") },
+    addedRecipients: added.length > 0 && added.length < all.length ? added : undefined,
+  };
+}

@@ -1,0 +1,69 @@
+/** What `status` says about a standby, a store that one has replaced, and a store that began as one. */
+import type { StandbyStatus, SuccessionStatus } from "@coracle/backup/archive";
+import { messageOf } from "@coracle/base";
+import { ageText } from "../integrity/status.ts";
+import { type Agent, askStandby } from "./agent.ts";
+import { standbyUrlOf } from "./settings.ts";
+
+export type StandbyReport =
+  | StandbyStatus
+  /** It was set up as a standby, and its agent can't say whether it still is one. */
+  | (Pick<StandbyStatus, "url" | "problems"> & { readonly state: "unknown" });
+
+/** Undefined for a store that is no standby. Never rejects. */
+export const standbyReportOf = (agent: Agent): Promise<StandbyReport | undefined> =>
+  askStandby(agent).catch((error: unknown) => ({
+    state: "unknown",
+    url: standbyUrlOf(agent.settings) ?? "",
+    problems: [`The backup agent can't be asked, so it may also have been promoted: ${messageOf(error)}`],
+  }));
+
+export function titleSuffixOf(facts: { readonly standby?: StandbyReport; readonly succession?: SuccessionStatus }) {
+  const { standby, succession: { successor } = {} } = facts;
+  if (standby) return standby.state === "unknown" ? "; set up as a standby" : "; a standby, closed to clients";
+  if (successor) return successor.isClosed ? "; closed to clients" : "; closing";
+  return "";
+}
+
+const lagText = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : ageText(ms));
+
+export function standbyLines(report: StandbyReport): string[] {
+  const problems = report.problems.map((problem) => `  ${problem}`);
+  if (report.state === "unknown") return [`Standby: unknown, of ${report.url}`, ...problems];
+  const { state, url, store, lagMs, summary, members, nowMs, isSourceIdle, isSourceSilent } = report;
+  const lag = lagMs === null ? "no whole copy" : `${lagText(lagMs)} behind`;
+  const copies = members.filter(({ index }) => index !== null).length;
+  const scrubs = members.flatMap(({ scrubbedAtMs }) => scrubbedAtMs ?? []);
+  const scrubbed =
+    scrubs.length > 0 && scrubs.length >= copies
+      ? `checked within ${ageText(Math.max(0, nowMs - Math.min(...scrubs)))}`
+      : "not all scrubbed yet";
+  const details = [
+    `The source is ${store === null ? "not found yet" : `store ${store}`}, in ${url}`,
+    copies > 0 && `${copies} of ${members.length} members have a copy${summary ? ` (${summary})` : ""}, ${scrubbed}`,
+    ...loadingPhrases(report),
+    isSourceSilent && "The source's agent is silent: the source may be lost, or have writes that are not archived",
+    isSourceIdle && !isSourceSilent && "The source is idle, which its agent confirms every 30 s",
+  ];
+  return [`Standby: ${state}, ${lag}`, ...details.flatMap((line) => (line ? `  ${line}` : [])), ...problems];
+}
+
+export const loadingPhrases = ({ members }: Pick<StandbyStatus, "members">): string[] =>
+  members.flatMap(({ id, loadedShare: share }) =>
+    share === null ? [] : `${id} has loaded ${Math.floor(100 * share)}% of a base backup`,
+  );
+
+const KINDS = { failover: "after a failover", planned: "in a planned move", rehearsal: "as a rehearsal" };
+
+export function successionLines({ promotion, successor, notes }: SuccessionStatus): string[] {
+  const timeOf = (ms: number): string => new Date(ms).toISOString();
+  return [
+    ...(promotion
+      ? [`Promoted: ${KINDS[promotion.kind]}, at ${timeOf(promotion.atMs)}, from store ${promotion.parent}`]
+      : []),
+    ...(successor
+      ? [`${successor.isClosed ? "Closed" : "Closing"}: replaced by store ${successor.store}, in ${successor.place}`]
+      : []),
+    ...notes.map((note) => `  ${note}`),
+  ];
+}

@@ -1,0 +1,99 @@
+/** `coracle promote`: has the backup agent promote a standby, and waits until the store serves and is backed up. */
+import type { BackupContext } from "@coracle/backup";
+import type { PromoteResult } from "@coracle/backup/archive";
+import { writeErr } from "@coracle/base/terminal";
+import { type Agent, findAgent } from "../backups/agent.ts";
+import { isTooOld, runInAgent } from "../backups/agent-command.ts";
+import { untilArchived } from "../backups/member-install.ts";
+import { isConfirmed } from "../confirm.ts";
+import { connect } from "../connect.ts";
+import { CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { timeoutOption } from "../options.ts";
+import { adviseOnInterrupt } from "../progress.ts";
+import { credentialsOfShell, giveCredentials } from "../standby/credentials.ts";
+import { commandFor, noStandby, placeOf } from "../standby/refuse.ts";
+import { findSystem } from "../systems.ts";
+import { waitUntilServing } from "../wait.ts";
+import { requireInstalled, stepsOf } from "./backup-steps.ts";
+import type { CommandContext } from "./types.ts";
+
+const AGENT_FLAGS = ["planned", "rehearsal", "force"];
+const INTERRUPTED_PROMOTION = "The promotion may be unfinished. The same command goes on with it.";
+
+export async function promote(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {
+  const { options, output } = call;
+  const system = await findSystem(name);
+  if (!system.hasStandby) throw noStandby(name);
+  const timeoutMs = timeoutOption(options.timeout, 600);
+  const [isDryRun, asks] = [options.dryRun === true, options.yes !== true];
+  if (options.planned === true && options.rehearsal === true)
+    throw usageError("--planned closes the source, and --rehearsal leaves it open. Choose one. Nothing was changed.");
+  if (asks && !isDryRun && !process.stdin.isTTY)
+    throw usageError("Nothing was changed. To promote without a question, add --yes. To check first, add --dry-run.");
+  const credentials = options.takeCredentials === true ? credentialsOfShell(process.env) : undefined;
+  using kube = await connect(call);
+  const deployment = await findDeployment(kube, system, { isDestructive: true });
+  await requireInstalled(call, deployment);
+  const agent = await findAgent(deployment);
+  const target = placeOf(deployment);
+  if (!agent) throw new CliError(`${target} is no standby: it has no backup agent. Nothing was changed.`);
+  const step = stepsOf(call, deployment);
+  const flags = AGENT_FLAGS.filter((flag) => options[flag] === true).map((flag) => `--${flag}`);
+
+  if (isDryRun || asks) {
+    const preview = await step(`Check ${target}`, (context) => ask(agent, context, [...flags, "--dry-run"]));
+    if (isDryRun) return output.result(preview, () => textOf(preview));
+    writeErr(`${textOf(preview)}\n`);
+    if (preview.outcome === "dry-run" && !(await isConfirmed(`Promote ${target}?`)))
+      throw usageError("Nothing was changed.");
+  }
+
+  const startedAt = performance.now();
+  if (credentials)
+    await step("Give the agent this shell's credentials", (context) => giveCredentials(agent, credentials, context));
+  const result = await adviseOnInterrupt(INTERRUPTED_PROMOTION, () =>
+    step(`Promote ${target}`, async (context) => {
+      const promoted = await ask(agent, context, flags).catch(advise);
+      await waitUntilServing(deployment, async () => {}, { timeoutMs, report: context.log });
+      return promoted;
+    }),
+  );
+  const seconds = Math.round((performance.now() - startedAt) / 100) / 10;
+  if (result.outcome !== "repeated")
+    writeErr(`${name} serves after ${seconds.toFixed(1)} s. Clients can connect now.\n`);
+  const problem = await adviseOnInterrupt("The store serves, and its agent goes on with the backup.", () =>
+    step("Wait for its first base backup", () =>
+      untilArchived(
+        agent,
+        ({ store }) => store?.startsWith(result.store ?? "") === true,
+        () => {},
+      ),
+    ),
+  );
+  const outcome =
+    problem === undefined
+      ? "The store serves, and is backed up."
+      : `The store serves, but its new writes can't be restored yet: ${problem}\nThe agent keeps trying; see ${commandFor(call, deployment, "status")}`;
+  const text = `${textOf(result)}\n${outcome}`;
+  output.result({ ...result, text, seconds, isArchived: problem === undefined }, () => text);
+}
+
+const ask = (agent: Agent, context: BackupContext, flags: readonly string[]): Promise<PromoteResult> =>
+  runInAgent<PromoteResult>({ agent, context, signal: new AbortController().signal }, "promote", ...flags).catch(
+    (error: unknown) => {
+      if (!isTooOld(error)) throw error;
+      throw new CliError("The backup agent is of a version before 0.4.0, which has no standby. Nothing was changed.");
+    },
+  );
+
+const textOf = ({ text, warnings }: PromoteResult): string =>
+  [text, ...warnings.filter((warning) => !text.includes(warning)).map((warning) => `Warning: ${warning}`)].join("\n");
+
+/** An error without a cause is not the agent's own, but that of its pod or the connection. */
+function advise(error: Error): never {
+  const { code } = (error.cause ?? {}) as { readonly code?: string };
+  if (error.cause === undefined) error.message += ` ${INTERRUPTED_PROMOTION}`;
+  if (code === "denied") error.message += "\nIf this shell has credentials that may write, add --take-credentials.";
+  throw error;
+}

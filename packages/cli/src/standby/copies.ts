@@ -1,0 +1,49 @@
+/** Waits until every member of a standby has a copy. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { StandbyStatus } from "@coracle/backup/archive";
+import { messageOf } from "@coracle/base";
+import { askStandby } from "../backups/agent.ts";
+import type { AgentPlan } from "../backups/install.ts";
+import { loadingPhrases } from "../backups/standby-status.ts";
+import { CliError } from "../errors.ts";
+import { agentName } from "../installations/labels.ts";
+import { throttled } from "../progress.ts";
+import { type WaitOptions, waitUntilServing } from "../wait.ts";
+
+const POLL_MS = 250;
+/** A new pod's network and permissions may lag, and so may its members. */
+const STOPPED_GRACE_MS = 15_000;
+
+/** Resolves with false if it is no standby any more. The timeout begins anew whenever a member has loaded more. */
+export async function waitForCopies(plan: AgentPlan, options: WaitOptions): Promise<boolean> {
+  const { system } = plan.deployment;
+  await waitUntilServing({ ...plan.own, system: { ...system, name: agentName(system) } }, async () => {}, options);
+  const report = throttled(options.report);
+  let [advancedAt, runningAt, mostLoaded] = [performance.now(), performance.now(), 0];
+  for (; ; await delay(POLL_MS)) {
+    const answer = await askStandby(plan).catch((error: unknown) => `The agent can't be asked: ${messageOf(error)}.`);
+    if (answer === undefined) return false;
+    const status = typeof answer === "string" ? undefined : answer;
+    if (status?.state === "following" || status?.state === "promoting") return true;
+    const now = performance.now();
+    const loaded = status ? loadedOf(status) : 0;
+    if (loaded > mostLoaded) [advancedAt, mostLoaded] = [now, loaded];
+    if (status?.state !== "stopped") runningAt = now;
+    const reason = status ? pendingText(status) : String(answer);
+    if (now - advancedAt > options.timeoutMs || now - runningAt > STOPPED_GRACE_MS)
+      throw new CliError(
+        `${system.name} is up as a standby, but does not follow its source. ${reason}\nThe agent keeps trying, and coracle status shows how it does.`,
+      );
+    report(reason);
+  }
+}
+
+const loadedOf = ({ members }: StandbyStatus): number =>
+  members.reduce((sum, { index, loadedShare }) => sum + (index === null ? (loadedShare ?? 0) : 1 + index), 0);
+
+function pendingText(status: StandbyStatus): string {
+  const { members, problems } = status;
+  const copies = `${members.filter(({ index }) => index !== null).length} of ${members.length} members have a copy`;
+  const progress = members.length > 0 ? [copies, ...loadingPhrases(status)].join("; ") : "It looks for its members";
+  return [`${progress}.`, ...problems].join(" ");
+}

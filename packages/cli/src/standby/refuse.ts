@@ -1,0 +1,40 @@
+/** What commands say that need a store which serves, or a system that has a standby. */
+import { askStandby, findAgent } from "../backups/agent.ts";
+import { connect } from "../connect.ts";
+import { namespaceOf, refOf, type SystemDeployment } from "../deployment.ts";
+import { type CliError, usageError } from "../errors.ts";
+import { findDeployment } from "../find-deployment.ts";
+import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
+import { titleOf } from "../installations/labels.ts";
+import { findSystem, systemNames } from "../systems.ts";
+
+export const noStandby = (name: string): CliError =>
+  usageError(`${name} has no standby; kvstore and whitewater have. Nothing was changed.`);
+
+export const placeOf = (deployment: SystemDeployment): string =>
+  `${titleOf(deployment.system)} in namespace ${namespaceOf(deployment)}`;
+
+export const commandFor = (clusterRef: ClusterRef, deployment: SystemDeployment, verb: string): string =>
+  `${coracleCommand(clusterRef.home)} ${verb} ${deployment.system.name}${targetFlags(refOf(clusterRef, deployment))}`;
+
+/** `reason` follows "which". If the agent does not answer, the members themselves refuse. */
+export async function refuseStandby(
+  clusterRef: ClusterRef,
+  deployment: SystemDeployment,
+  reason: string,
+): Promise<void> {
+  const agent = deployment.system.hasStandby ? await findAgent(deployment).catch(() => undefined) : undefined;
+  if (!agent || !(await askStandby(agent).catch(() => undefined))) return;
+  throw usageError(
+    `${placeOf(deployment)} is a standby, which ${reason}. Nothing was changed. To make it serve: ${commandFor(clusterRef, deployment, "promote")}`,
+  );
+}
+
+/** Leaves all other problems to the drill, which records them. */
+export async function refuseDrill(clusterRef: ClusterRef, name: string): Promise<void> {
+  const system = (await systemNames()).includes(name) ? await findSystem(name) : undefined;
+  if (!system?.hasStandby) return;
+  using kube = await connect(clusterRef).catch(() => undefined);
+  const deployment = kube && (await findDeployment(kube, system).catch(() => undefined));
+  if (deployment) await refuseStandby(clusterRef, deployment, "serves no client that a drill could check");
+}

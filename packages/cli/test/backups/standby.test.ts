@@ -1,0 +1,161 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { generateKeyFile, parseRecipients } from "@coracle/backup/archive";
+import { describe, expect, it } from "vitest";
+import { agentObjects } from "../../src/backups/agent-objects.ts";
+import { keysIn, settingsIn } from "../../src/backups/settings.ts";
+import { checkSetup } from "../../src/backups/setup.ts";
+import { checkStandby } from "../../src/backups/standby-setup.ts";
+import { backupHealthOf } from "../../src/dashboard/health.ts";
+import { readManifests } from "../../src/manifests.ts";
+import { judgeOldStore } from "../../src/standby/old-store.ts";
+import { summaryText } from "../../src/summary.ts";
+import { findSystem } from "../../src/systems.ts";
+import { tempDir } from "../temp-dir.ts";
+
+const system = await findSystem("kvstore");
+const embedded = { clusterDir: "/home/cluster", hasSecret: false, env: {} };
+/** With workload identity, so this machine does not ask the bucket. */
+const elsewhere = { hasSecret: false, env: {} };
+const publicKey = async () => (await parseRecipients(await generateKeyFile(), "test"))[0];
+const recipientsOf = ({ settings }) => keysIn(settings.variables.BACKUP_RECIPIENTS);
+const objectsOf = async (settings, standbyKey) => {
+  const inputs = { system, namespace: "kvstore", settings, secret: { data: {} }, members: [], standbyKey };
+  return agentObjects(await readManifests(system.backupAgent), inputs);
+};
+
+describe("--backup-recipient", () => {
+  it("adds a key that stays, also with another --backup-key, until it is turned off", async () => {
+    const [added, backupKey] = [await publicKey(), join(tempDir(), "key")];
+    const first = await checkSetup(system, { backupTo: "file:///a", backupKey }, embedded);
+    const [own] = recipientsOf(first);
+    const second = await checkSetup(system, { backupRecipient: added }, { ...embedded, installed: first.settings });
+    expect(recipientsOf(second)).toEqual([own, added]);
+
+    const installed = settingsIn((await objectsOf(second.settings)).find(({ kind }) => kind === "ConfigMap"));
+    const facts = { ...embedded, installed };
+    const other = join(tempDir(), "public");
+    writeFileSync(other, await publicKey());
+    expect(recipientsOf(await checkSetup(system, {}, facts))).toEqual([own, added]);
+    expect(recipientsOf(await checkSetup(system, { backupKey: other }, facts))).toEqual([
+      expect.not.stringMatching(own),
+      added,
+    ]);
+    expect(recipientsOf(await checkSetup(system, { backupRecipient: "off" }, facts))).toEqual([own]);
+  });
+
+  it("refuses a private key, and backups that are not encrypted", async () => {
+    const flags = { backupTo: "file:///a", backupRecipient: await publicKey() };
+    await expect(checkSetup(system, flags, embedded)).rejects.toThrow("Add --backup-key");
+    const secret = { ...flags, backupKey: join(tempDir(), "key"), backupRecipient: "AGE-SECRET-KEY-1X" };
+    await expect(checkSetup(system, secret, embedded)).rejects.toThrow("takes a public key");
+  });
+});
+
+describe("--standby-of", () => {
+  it("backs up to the same URL, encrypted for the standby's key, and a later up keeps that", async () => {
+    const standbyKey = join(tempDir(), "key");
+    const first = await checkStandby(system, { standbyOf: "s3://source", standbyKey, standbyStore: "s1" }, elsewhere);
+    expect(existsSync(standbyKey)).toBe(true);
+    expect(first.settings.variables).toEqual({
+      BACKUP_URL: "s3://source",
+      BACKUP_RECIPIENTS: (await parseRecipients(first.standby.key, "test"))[0],
+      STANDBY_URL: "s3://source",
+      STANDBY_STORE: "s1",
+    });
+    expect(first.standby.notes.join()).toContain("not checked");
+    const later = await checkStandby(system, {}, { ...elsewhere, installed: first.settings });
+    expect(later.settings).toEqual(first.settings);
+  });
+
+  it("keeps a destination of its own when it is repeated", async () => {
+    const flags = { standbyOf: "s3://source" };
+    const { settings: installed } = await checkStandby(system, { ...flags, backupTo: "s3://own" }, elsewhere);
+    const { settings } = await checkStandby(system, flags, { ...elsewhere, installed });
+    expect(settings.variables).toEqual({ BACKUP_URL: "s3://own", STANDBY_URL: "s3://source" });
+  });
+
+  it("refuses a folder without backups, and another folder as its destination", async () => {
+    const standbyOf = tempDir();
+    await expect(checkStandby(system, { standbyOf }, embedded)).rejects.toThrow(/no backups/i);
+    await expect(checkStandby(system, { standbyOf, backupTo: tempDir() }, embedded)).rejects.toThrow("same folder");
+  });
+
+  it("gives the private key and the Lease to the agent, and not to the trial restore", async () => {
+    const variables = { BACKUP_URL: "s3://b", STANDBY_URL: "s3://b", BACKUP_TRIAL_SCHEDULE: "0 3 * * *" };
+    const objects = await objectsOf({ variables }, { text: "private", isNew: true });
+    const kindsWith = (text: string) =>
+      objects.filter((each) => JSON.stringify(each).includes(text)).map(({ kind }) => kind);
+    expect(kindsWith("kvstore-standby-key")).toEqual(["Secret", "Deployment"]);
+    expect(kindsWith(btoa("private"))).toEqual(["Secret"]);
+    expect(kindsWith("kvstore-leader")).toEqual(["Role"]);
+    expect(kindsWith('"automountServiceAccountToken":true')).toEqual(["Deployment"]);
+  });
+});
+
+describe("the way back", () => {
+  const judge = (succession) => judgeOldStore({ store: "old", url: "s3://b", succession }, "kvstore");
+  const successor = { store: "new", isClosed: true, lacks: [] };
+
+  it.each([
+    [undefined, "no promotion has closed it"],
+    [{ promotion: { kind: "failover" } }, "no promotion has closed it"],
+    [{ successor: { ...successor, isClosed: false } }, "not all its writes are archived"],
+    [{ successor: { ...successor, lacks: null } }, "not promoted yet"],
+  ])("spares a store with %j", (succession, reason) =>
+    expect(judge(succession)).toEqual(expect.stringContaining(reason)),
+  );
+
+  it("takes a rehearsal, and a closed store, whose lacking writes it names", () => {
+    expect(judge({ promotion: { kind: "rehearsal" } }).text).toContain("is a rehearsal");
+    expect(judge({ successor }).text).toContain("has them all");
+    const lacks = [{ shard: 1, firstIndex: 7, lastIndex: 9, fromMs: 0, toMs: 1000 }];
+    expect(judge({ successor: { ...successor, lacks } }).text).toMatch(/entries 7 to 9 of shard 1.*--store old/s);
+  });
+});
+
+describe("status", () => {
+  const store = {
+    system: "kvstore",
+    namespaces: ["kvstore"],
+    ready: 1,
+    pods: [{ name: "kvstore-0", ready: true, role: "master" }].map((pod) => ({
+      ...pod,
+      phase: "",
+      address: "",
+      node: "",
+    })),
+    addresses: [{ service: "kvstore-master", host: "10.0.0.1", port: 5555 }],
+    data: [{ member: "kvstore-0", repairs: 0, intactAgoMs: 1 }],
+    tryNext: [],
+    missing: [],
+  };
+  const member = { id: "kvstore-0", index: 9, scrubbedAtMs: null, loadedShare: null };
+  const standby = { state: "following", url: "s3://b", store: "s1", lagMs: 1200, members: [member], problems: [] };
+
+  it("shows a standby's lag, but no address, and no scrub of its empty store", () => {
+    const text = summaryText({ ...store, standby });
+    expect(text).toContain("Standby: following, 1.2 s behind");
+    expect(text).toContain("1 of 1 members have a copy, not all scrubbed yet");
+    expect(text).not.toMatch(/Connect|no damage found/);
+    expect(summaryText(store)).toMatch(/no damage found.*Connect/s);
+  });
+
+  it("offers no address of a closed store", () => {
+    const succession = {
+      successor: { store: "s2", place: "cluster west", isClosed: true },
+      notes: ["It lacks nothing."],
+    };
+    const text = summaryText({ ...store, succession });
+    expect(text).toContain("Closed: replaced by store s2, in cluster west\n  It lacks nothing.");
+    expect(text).not.toContain("Connect");
+  });
+
+  it.each([
+    ["following", "waiting"],
+    ["stalled", "ill"],
+    ["unknown", "ill"],
+  ])("the dashboard shows a standby that is %s as %s", (state, shown) =>
+    expect(backupHealthOf({ state: "standby", standby: { ...standby, state } }).state).toBe(shown),
+  );
+});
