@@ -79,6 +79,7 @@ export const refusals = {
     "whitewater: memory is too short to record so many deletions, so nothing was deleted; compact first, or delete fewer keys at once",
   ],
   "not-open": [grpc.unavailable, "whitewater: clients are not served yet"],
+  "store-closed": [grpc.unavailable, "whitewater: this store is closed"],
   loading: [grpc.unavailable, "whitewater: this member is loading a snapshot; ask another one, or again later"],
   "too-many-requests": [grpc.exhausted, "etcdserver: too many requests"],
   "replacement-gone": [

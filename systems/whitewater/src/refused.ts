@@ -6,12 +6,14 @@ import { type Refusal, refuse } from "./refusals.ts";
 /** Not an Error, because thousands may be made each second, and nobody needs their stack. */
 export class Refused {
   readonly refusal: Refusal;
+  readonly #detail: string | undefined;
 
-  constructor(refusal: Refusal) {
+  constructor(refusal: Refusal, detail?: string) {
     this.refusal = refusal;
+    this.#detail = detail;
   }
 
   toError(): WhitewaterError {
-    return refuse(this.refusal);
+    return refuse(this.refusal, {}, this.#detail);
   }
 }

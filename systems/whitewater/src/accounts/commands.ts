@@ -34,8 +34,8 @@ export const accountCommands = {
   roleRevokePermission: [44, roleRevokePermissionRequest],
 } as const;
 
-const AUTH_ENVELOPE_TYPE = 32;
-const authEnvelope = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
+export const AUTH_ENVELOPE_TYPE = 32;
+export const authEnvelope = message("whitewater.Signed", { user: text(1), revision: int(2), command: bytes(3) });
 
 /** Adds the sender to a command. Whether the sender may do it is decided when the command is applied. */
 export function withAuthInfo(command: Uint8Array, authInfo: AuthInfo): Buffer {

@@ -1,5 +1,6 @@
 /** The agent's part when members without data install a backup themselves. `../install` has theirs. */
-import type { InstallSurvey, InstallSystem, Unsuited } from "@coracle/backup/archive";
+import type { InstallSurvey, InstallSystem, SurveyOptions, Unsuited } from "@coracle/backup/archive";
+import type { ShardFacts } from "@coracle/backup/member";
 import { joinHostPort } from "@coracle/base/address";
 import { requestJson, type Target } from "../cli/client.ts";
 import { nothingChangedError, outlookOf } from "../cli/restore.ts";
@@ -16,10 +17,12 @@ import { createStore } from "../store/store.ts";
 import { Members } from "./members.ts";
 
 const REQUEST_TIMEOUT_MS = 10_000;
+/** A standby's other members wait meanwhile. */
+const PARTIAL_TIMEOUT_MS = 2000;
 const RETRY_FOR_MS = 60_000;
 
 export const createInstallSystem = (env: NodeJS.ProcessEnv): InstallSystem => ({
-  survey: async (_shard, signal) => survey(await allMembers(env, signal)),
+  survey: async (_shard, signal, options) => survey(await allMembers(env, signal), options),
   // The copy, and Raft's snapshot of it.
   neededBytes: (_base, storedBytes) => 2 * storedBytes,
 
@@ -53,28 +56,38 @@ export async function allMembers(env: NodeJS.ProcessEnv, signal: AbortSignal): P
   return { ...(await members.all(signal)), timeoutMs: REQUEST_TIMEOUT_MS };
 }
 
-async function survey(target: Target): Promise<InstallSurvey | Unsuited> {
+async function survey(target: Target, { isPartial }: SurveyOptions = {}): Promise<InstallSurvey | Unsuited> {
   const secrets = target.secretFile ? secretsIn(target.secretFile) : [];
   if (secrets.length === 0) return { unsuited: "the members share no secret with the agent" };
-  const found = (
-    await Promise.all(target.endpoints.map((endpoint) => memberAt(target, endpoint).catch(() => [])))
-  ).flat();
+  const asked = isPartial ? { ...target, timeoutMs: PARTIAL_TIMEOUT_MS } : target;
+  const found = (await Promise.all(target.endpoints.map((each) => memberAt(asked, each).catch(() => [])))).flat();
   if (found.some(({ status }) => !status.canInstall)) return { unsuited: "a member runs an earlier version" };
-  const leader = found.find(({ status }) => status.self.role === "leader")?.status;
-  if (!leader) throw new WhitewaterError("no-leader", "no member leads");
-  const missing = leader.members.find(({ id }) => !found.some(({ status }) => status.self.id === id));
+  const leader = found.find(({ status }) => status.self.role === "leader");
+  const view = (leader ?? (isPartial ? found[0] : undefined))?.status;
+  if (!view) throw new WhitewaterError("no-leader", isPartial ? "no member answers" : "no member leads");
+  const missing = view.members
+    .filter(({ id }) => !found.some(({ status }) => status.self.id === id))
+    .map(({ name }) => `${name} does not answer`);
   // A store with data installs nothing more, so its restore need not wait for anybody.
-  if (missing && leader.revision === FIRST_REVISION)
-    throw new WhitewaterError("unreachable", `${missing.name} does not answer`);
+  if (!isPartial && missing[0] && view.revision === FIRST_REVISION)
+    throw new WhitewaterError("unreachable", missing[0]);
   return {
-    members: leader.members.flatMap(({ id, name }) =>
+    members: view.members.flatMap(({ id, name }) =>
       found.filter(({ status }) => status.self.id === id).map(({ host, port }) => ({ id: name, host, port, shard: 0 })),
     ),
     secrets,
-    store: leader.clusterId,
+    store: view.clusterId,
     connect: ({ host, port }, signal) => dialInstaller(joinHostPort(host, port), target.ca, signal),
     review: ([copy]) => ({ summary: String(copy?.details) }),
+    reviewStandby,
+    missing: isPartial ? missing : undefined,
   };
+}
+
+/** A copy's `details` are its summary. */
+function reviewStandby(shards: readonly ShardFacts[]): { readonly summary: string } | Unsuited {
+  const summary = shards[0]?.details;
+  return typeof summary === "string" ? { summary } : { unsuited: "the members have no copy yet" };
 }
 
 async function memberAt(target: Target, endpoint: string) {

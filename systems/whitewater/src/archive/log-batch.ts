@@ -8,6 +8,7 @@
 import type { LogBatch, LogEntry, Position } from "@coracle/backup/archive";
 import type { LogPage } from "../http/log-messages.ts";
 import { timeOf } from "../store/command-time.ts";
+import { commands } from "../store/commands.ts";
 
 /** By the agent's clock. */
 export interface RequestTimes {
@@ -26,6 +27,7 @@ export function logBatchOf(after: Position, page: LogPage, { askedAtMs, answered
     entries,
     events: page.massChanges.map((each) => ({ ...each, timeMs: entries[each.index - after.index - 1]?.timeMs ?? 0 })),
     completeAtMs: page.isComplete ? askedAtMs : undefined,
+    hasWrites: entries.some(({ data }) => data.length > 0 && data[0] !== commands.setClosed[0]),
   };
 }
 

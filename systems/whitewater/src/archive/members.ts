@@ -22,7 +22,7 @@ const PORT = 8090;
 /** Short, because the archive falls behind while it waits for a dead member. */
 const TIMEOUT_MS = 2000;
 /** If no member succeeds, the failure with the first of these codes says most. */
-const TELLING_CODES = ["log-gap", "user-empty", "permission-denied", "not-found"];
+const TELLING_CODES = ["log-gap", "user-empty", "permission-denied", "not-found", "conflict"];
 const ADVICE: Readonly<Record<string, string>> = {
   timeout: "No member answers in time, as when none leads.",
   "not-found": "The members run a version without point-in-time recovery. Upgrade them.",

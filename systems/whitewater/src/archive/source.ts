@@ -28,6 +28,8 @@ import type { Members } from "./members.ts";
 
 const DOWNLOAD_IDLE_MS = 30_000;
 const WATCH_TIMEOUT_MS = 5000;
+/** The member asks the others twice, and one of them may be silent. */
+const CLOSE_TIMEOUT_MS = 5000;
 
 export class ClusterSource implements BackupSource {
   readonly #members: Members;
@@ -78,6 +80,24 @@ export class ClusterSource implements BackupSource {
 
   async members(signal: AbortSignal): Promise<readonly SourceMember[]> {
     return (await this.#members.all(signal)).endpoints.map((endpoint) => this.#memberAt(endpoint));
+  }
+
+  async setClosed(reason: string | undefined, signal: AbortSignal): Promise<void> {
+    const body = JSON.stringify({ cluster: await this.#cluster(signal), reason });
+    const request = { method: "PUT", path: "/v1/closed", body, isRepeatable: true };
+    const codes: unknown[] = [];
+    const ask = (target: Target) =>
+      sendRequest({ ...target, timeoutMs: CLOSE_TIMEOUT_MS }, request).catch((cause: unknown) => {
+        codes.push(systemCode(cause));
+        if (systemCode(cause) !== "not-found") throw cause;
+        const message = "A member runs an earlier version, which can't close the store. Upgrade all members.";
+        throw new WhitewaterError("conflict", message, { cause });
+      });
+    await this.#members.ask(ask, signal).catch((error: unknown) => {
+      // Members that know no closing are open.
+      const areAllOlder = codes.length > 0 && codes.every((code) => code === "not-found");
+      if (reason !== undefined || !areAllOlder) throw error;
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

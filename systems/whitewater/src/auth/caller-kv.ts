@@ -71,6 +71,7 @@ export function callerKv(kv: Kv, guard: CallerGuard, watches: GuardedWatches): K
   }
 
   function checkWatch({ key, rangeEnd }: Pick<WatchOptions, "key" | "rangeEnd">): void {
+    kv.checkWatch({ key, rangeEnd });
     try {
       guard.access.read(key, rangeEnd);
     } catch (error) {

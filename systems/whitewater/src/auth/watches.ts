@@ -20,6 +20,10 @@ export class GuardedWatches {
         this.#all.delete(guarded);
         sink.compacted(revision);
       },
+      refused: (error) => {
+        this.#all.delete(guarded);
+        sink.refused?.(error);
+      },
     });
     const cancel = (): void => {
       this.#all.delete(guarded);

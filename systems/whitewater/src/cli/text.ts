@@ -25,6 +25,8 @@ export interface ClusterAnswer {
   readonly keys?: number;
   /** Why the member serves nobody, if its store is older than its witness says. */
   readonly missingData?: string;
+  /** Why it serves no clients, if a standby has taken over. Since 0.4.0. */
+  readonly closedReason?: string;
   /** Whether it can install a backup from the agent. Since 0.4.0. */
   readonly canInstall?: boolean;
   readonly self: {
@@ -49,11 +51,20 @@ export const membersText = (members: readonly MemberLine[]): string =>
     ]),
   ]);
 
-export const clusterText = ({ clusterId, leader, term, revision, self, members }: ClusterAnswer): string =>
+export const clusterText = ({
+  clusterId,
+  leader,
+  term,
+  revision,
+  closedReason,
+  self,
+  members,
+}: ClusterAnswer): string =>
   [
     `Cluster    ${clusterId}`,
     `Leader     ${leader?.name ?? "none"} (term ${term})`,
     `Revision   ${revision}`,
+    ...(closedReason === undefined ? [] : [`Closed     ${closedReason}`]),
     `Asked      ${members.find(({ id }) => id === self.id)?.name ?? self.id}: ${self.role}, applied ${self.appliedIndex} of ${self.commitIndex}`,
     "",
     membersText(members),

@@ -33,7 +33,7 @@ function membersJson(raft: Pick<Raft, "status">): MemberJson[] {
 }
 
 /** Describes the cluster. Ask the leader if possible, because a follower does not know which members are active. */
-export function cluster({ raft, kv, missingData }: RunningMember): RouteResponse {
+export function cluster({ raft, kv, store, missingData }: RunningMember): RouteResponse {
   const { clusterId, id, term, leader, role, commitIndex, appliedIndex, lastIndex } = raft.status();
   const members = membersJson(raft);
   return json({
@@ -43,6 +43,7 @@ export function cluster({ raft, kv, missingData }: RunningMember): RouteResponse
     revision: kv.status().revision,
     keys: kv.status().keys,
     missingData: missingData?.(),
+    closedReason: store.closedReason,
     canInstall: true,
     self: { id, role, commitIndex, appliedIndex, lastIndex },
     members,

@@ -10,6 +10,7 @@ import { storeText } from "../store/mass-changes.ts";
 import { bumpedTotals } from "../store/revision-bump.ts";
 import { capture, read } from "../store/snapshot.ts";
 import { digestSnapshot } from "../store/snapshot-digest.ts";
+import type { State } from "../store/state.ts";
 import type { LocalBackup, Store } from "../store/types.ts";
 import { replay } from "./replay.ts";
 
@@ -37,14 +38,18 @@ export async function stageCopy(
   };
 }
 
-/** Revisions continue at `beganAtMs`, as after `--bump-revision auto`. */
-export async function loadCopy(dir: string, beganAtMs: number, signal: AbortSignal): Promise<LocalBackup> {
+export async function loadCopy(dir: string, signal: AbortSignal): Promise<State> {
   const file = join(dir, COPY_FILE);
   const { state } = await read(createReadStream(file, { signal })).catch((cause: unknown) => {
     throw new WhitewaterError("corrupt", `${file} can't be loaded (${messageOf(cause)}): replace this member's disk`, {
       cause,
     });
   });
+  return state;
+}
+
+/** Revisions continue at `beganAtMs`, as after `--bump-revision auto`. The keys are shared, not copied. */
+export function localBackupOf(state: State, beganAtMs: number): LocalBackup {
   const { revision, compactRevision, leases, alarms, accounts, blocks } = capture(state);
   const totals = bumpedTotals({ revision, compactRevision, index: 0, hasBeenCompacted: true }, "auto", beganAtMs);
   const rowCount = blocks.reduce((sum, { length }) => sum + length, 0);

@@ -7,20 +7,26 @@ import type {
   RemoteHistory,
   StageContext,
   StagedCopy,
+  StandbyCopies,
 } from "@coracle/backup/member";
 import { ROOT } from "../accounts/records.ts";
 import { memoryLimits, storeOptionsOf } from "../kv/memory.ts";
 import type { Room } from "../kv/restore-room.ts";
 import { FIRST_REVISION } from "../store/keyspace.ts";
 import { createStore } from "../store/store.ts";
+import type { LocalBackup } from "../store/types.ts";
 import { LocalRestore, type LocalRestoreParts } from "./commit.ts";
+import type { MemberCopies } from "./standby/copies.ts";
 
 /** Most members never need this code, and pods start often. */
 const copyModule = () => import("./copy.ts");
+const standbyModule = () => import("./standby/copies.ts");
 
 export interface InstallerParts extends LocalRestoreParts {
   readonly signal: AbortSignal;
   room(): Room;
+  /** Like `Room.diskBytes`, but measured now. */
+  freeBytes(): Promise<number>;
   /** Why it serves no clients. */
   whyClosed(): string | undefined;
   /** Whether its witness knows of data that it lacks. */
@@ -30,7 +36,12 @@ export interface InstallerParts extends LocalRestoreParts {
 
 export class MemberInstaller implements Installer {
   readonly restore: LocalRestore;
+  readonly standby: StandbyCopies = {
+    load: async (context, history) => (await this.#standbyCopies()).load(context, history),
+    open: async (dir) => (await this.#standbyCopies()).open(dir),
+  };
   readonly #parts: InstallerParts;
+  #copies: MemberCopies | undefined;
   #committing: Promise<void> | undefined;
   #failure: unknown;
 
@@ -72,12 +83,11 @@ export class MemberInstaller implements Installer {
   }
 
   /** Loading may take longer than the agent waits for an answer. So a failure is reported to the next call. */
-  async commit({ job, dir }: CommitOrder): Promise<void> {
-    const { loadCopy } = await copyModule();
+  async commit(order: CommitOrder): Promise<void> {
     const failure = this.#failure;
     this.#failure = undefined;
     this.#committing ??= this.restore
-      .advance(job.id, (beganAtMs) => loadCopy(dir, beganAtMs, this.#parts.signal))
+      .advance(order.job.id, (beganAtMs) => this.#load(order, beganAtMs))
       .catch((error: unknown) => {
         this.#failure = error;
       })
@@ -85,5 +95,17 @@ export class MemberInstaller implements Installer {
         this.#committing = undefined;
       });
     if (failure) throw failure;
+  }
+
+  async #load(order: CommitOrder, beganAtMs: number): Promise<LocalBackup> {
+    const { loadCopy, localBackupOf } = await copyModule();
+    const sealed = await (await this.#standbyCopies()).takeSealed(order);
+    return localBackupOf(sealed ?? (await loadCopy(order.dir, this.#parts.signal)), beganAtMs);
+  }
+
+  async #standbyCopies(): Promise<MemberCopies> {
+    const { MemberCopies } = await standbyModule();
+    this.#copies ??= new MemberCopies(this.#parts);
+    return this.#copies;
   }
 }

@@ -1,6 +1,6 @@
 /** Brings back a moment from a base backup and the archived log, with the members' own state machine. */
 import { BackupError } from "@coracle/backup";
-import type { Chunks, RecoveryContext, ShardHistory } from "@coracle/backup/archive";
+import type { Chunks, LogEntry, RecoveryContext, ShardHistory } from "@coracle/backup/archive";
 import { messageOf, systemCode } from "../errors.ts";
 import { keysText } from "../store/mass-changes.ts";
 import { createStore } from "../store/store.ts";
@@ -10,6 +10,8 @@ import type { Store } from "../store/types.ts";
 export const BASE_FILE = "snapshot";
 /** Their results are all in memory at once. */
 const ENTRIES_AT_ONCE = 2048;
+
+export type ReplayedEntry = Omit<LogEntry, "timeMs">;
 
 type History = Pick<ShardHistory, "base" | "read" | "entries">;
 
@@ -22,14 +24,21 @@ export async function replay(
   await loadBase(store, history);
   log(`loaded the base backup: ${keysText(store.liveKeys)}`);
   for await (const batch of history.entries()) {
-    for (let at = 0; at < batch.length; at += ENTRIES_AT_ONCE) {
+    for (const entries of slicesOf(batch)) {
       signal.throwIfAborted();
-      const entries = batch.slice(at, at + ENTRIES_AT_ONCE);
-      await store.apply(entries.map(({ index, epoch, data }) => ({ index, term: epoch, command: data })));
-      await store.waitForReclaim();
+      await applySlice(store, entries);
     }
   }
   return store;
+}
+
+export function* slicesOf<T>(batch: readonly T[]): Iterable<readonly T[]> {
+  for (let at = 0; at < batch.length; at += ENTRIES_AT_ONCE) yield batch.slice(at, at + ENTRIES_AT_ONCE);
+}
+
+export async function applySlice(store: Store, entries: readonly ReplayedEntry[]): Promise<void> {
+  await store.apply(entries.map(({ index, epoch, data }) => ({ index, term: epoch, command: data })));
+  await store.waitForReclaim();
 }
 
 /** The store stops reading at the last frame, but the archive checks the object only at its very end. */

@@ -16,6 +16,7 @@ import { runInSlices } from "../store/steps.ts";
 import type { Store } from "../store/types.ts";
 import { backupOf } from "./backup.ts";
 import { checkDelete, checkPut, checkRange, checkTxn, isReadOnly, isSerializable } from "./checks.ts";
+import { requireOpen, whileOpen } from "./closed.ts";
 import { COST_OF_LEASE, costOfDeletion, costOfPut, costOfRevocation, costOfTxn, scansTooMuch } from "./cost.ts";
 import { Maintenance } from "./maintenance.ts";
 import { type MemoryLimits, memoryLimits } from "./memory.ts";
@@ -62,7 +63,7 @@ export function createKv(options: KvOptions): Kv {
   const { maxRequestBytes = 1.5 * 1024 * 1024, quotaBytes = 2 * 1024 ** 3 } = options;
   const { keptHistoryMs = 0, mayExpire, nowMs = () => performance.now() } = options;
   const hub = new WatchHub(store);
-  const proposer = new Proposer({ raft, maxRequestBytes });
+  const proposer = new Proposer({ raft: whileOpen(raft, store), maxRequestBytes });
   const { memory = memoryLimits(), onFull = () => {} } = options;
   const quota = new Quota({ store, proposer, quotaBytes, memory, onFull });
   const pins = new RevisionPins(store, memory.peak);
@@ -84,8 +85,11 @@ export function createKv(options: KvOptions): Kv {
     ...keyMethods(dependencies),
     ...leaseMethods(dependencies, maintenance),
     compact: (revision, signal) => proposer.propose("compact", { revision }, { signal }),
-    checkWatch: () => undefined,
-    watch: (watchOptions, sink) => hub.watch(watchOptions, sink),
+    checkWatch: () => requireOpen(store),
+    watch(watchOptions, sink) {
+      requireOpen(store);
+      return hub.watch(watchOptions, sink);
+    },
     alarms: () => store.alarms(),
     async setAlarm(alarm, isActive, signal) {
       if (isActive && store.alarms().length >= MAX_ALARMS) throw refuse("too-many-requests");

@@ -58,9 +58,10 @@ export class LeaseClock {
     this.#deadlines.delete(id);
   }
 
-  /** Call this after the state was replaced: every lease gets its full time. */
+  /** Call this after the state was replaced, or the store was closed for a while: every lease gets its full time. */
   reset(leases: Iterable<Lease>): void {
     this.#deadlines.clear();
+    this.#leaderSeenMs = this.#options.nowMs();
     for (const lease of leases) this.restart(lease);
   }
 

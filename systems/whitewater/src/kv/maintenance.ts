@@ -1,6 +1,7 @@
 /** A member's background tasks: it expires leases, compacts old history, and aborts abandoned restores. */
 import type { Raft } from "@coracle/raft";
 import type { Store } from "../store/types.ts";
+import { refusalIfClosed } from "./closed.ts";
 import { LeaseClock, type LeaseClockOptions } from "./lease-clock.ts";
 import type { Proposer } from "./proposer.ts";
 import type { Quota } from "./quota.ts";
@@ -39,7 +40,8 @@ export class Maintenance {
       nowMs,
       isLeader: () => proposer.isLeader,
       // Nobody can renew a lease while no client is served, so that time counts like time without a leader.
-      leaderTerm: () => (options.mayExpire?.() === false ? undefined : proposer.leaderTerm),
+      leaderTerm: () =>
+        options.mayExpire?.() === false || store.closedReason !== undefined ? undefined : proposer.leaderTerm,
       find: (id) => store.lease(id),
       maxKeys: () => quota.deletableKeys,
       expire: this.#expire,
@@ -60,7 +62,12 @@ export class Maintenance {
       restored: (isBackup) => {
         this.clock.reset(store.leases());
         if (isBackup) hub.endWatchesAhead();
+        this.#endWatchesIfClosed();
         hub.restored();
+      },
+      closedChanged: () => {
+        this.clock.reset(store.leases());
+        this.#endWatchesIfClosed();
       },
     });
     this.#timer = setInterval(() => {
@@ -89,6 +96,12 @@ export class Maintenance {
     });
     return proposer.propose("leaseExpire", { leases }, { signal: deposed.signal }).finally(unsubscribe);
   };
+
+  #endWatchesIfClosed(): void {
+    const { store, hub } = this.#options;
+    const refusal = refusalIfClosed(store);
+    if (refusal) hub.refuseAll(refusal);
+  }
 
   #compactOutdated(): void {
     const { store, proposer, nowMs } = this.#options;

@@ -42,7 +42,8 @@ export const contentSizeOf = (store: Pick<Store, "footprint" | "sizeBytes" | "li
 });
 
 /** In a snapshot or in the log, a row's numbers take about half of what the quota counts for them. */
-const encodedBytes = ({ sizeBytes, keys }: ContentSize): number => sizeBytes - (keys * QUOTA_BYTES_PER_VERSION) / 2;
+export const encodedBytes = ({ sizeBytes, keys }: ContentSize): number =>
+  sizeBytes - (keys * QUOTA_BYTES_PER_VERSION) / 2;
 
 /** The log may hold the whole backup. The present snapshot grows by it, and the next one is written beside that. */
 const neededDiskBytes = ({ present }: Room, backup: ContentSize): number =>

@@ -58,7 +58,7 @@ export interface WatchSink {
   readonly manyEvents?: ((events: LazyList<WatchEvent>, revision: number) => boolean) | undefined;
   /** The watch has ended, because the history before `compactRevision` is gone and events would be missing. */
   compacted(compactRevision: number): void;
-  /** The watch has ended, because the caller lost the right to read the range. */
+  /** The watch has ended, because the caller lost the right to read the range, or the store was closed. */
   refused?(error: WhitewaterError): void;
 }
 

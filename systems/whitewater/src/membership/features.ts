@@ -5,7 +5,11 @@
 import type { Member, Raft } from "@coracle/raft";
 
 /** Each probe that members send each other, with this version's reply. Older versions reply differently. */
-export const featureReplies = { "knows-restore": "copies with alarms", "knows-users": "yes" } as const;
+export const featureReplies = {
+  "knows-restore": "copies with alarms",
+  "knows-users": "yes",
+  "knows-closing": "yes",
+} as const;
 export type FeatureProbe = keyof typeof featureReplies;
 
 export const isFeatureProbe = (method: string): method is FeatureProbe => Object.hasOwn(featureReplies, method);

@@ -3,8 +3,15 @@ import { statfs } from "node:fs/promises";
 import type { HealthCheck } from "@coracle/pod";
 import type { Raft } from "@coracle/raft";
 
+interface ProbedMember {
+  readonly raft: Pick<Raft, "status">;
+  whyClosed?(): string | undefined;
+  /** A standby serves nobody for months, and its rollouts must go on. */
+  isStandby?(): boolean;
+}
+
 export interface ReadinessOptions {
-  readonly member: () => { readonly raft: Pick<Raft, "status">; whyClosed?(): string | undefined } | undefined;
+  readonly member: () => ProbedMember | undefined;
   /** Why there is no member yet. */
   readonly waitsFor: () => string;
   /** How many committed entries a ready member may lack. */
@@ -41,7 +48,8 @@ export function readiness({ member, waitsFor, maxLagEntries, isVoter, now }: Rea
     if (isVoter() && self?.isLearner !== false && !hasPromotionTimedOut)
       return "the leader has not promoted this member to a voter yet";
     const lag = commitIndex - appliedIndex;
-    return lag <= maxLagEntries ? member()?.whyClosed?.() : `${lag} committed entries are not applied yet`;
+    if (lag > maxLagEntries) return `${lag} committed entries are not applied yet`;
+    return member()?.isStandby?.() ? undefined : member()?.whyClosed?.();
   };
 }
 

@@ -4,18 +4,21 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { FinalLogOffer, InstallReceiver } from "@coracle/backup/member";
 import { joinHostPort } from "@coracle/base/address";
+import { freeBytesOn } from "@coracle/base/disk";
 import { compiledUrl } from "@coracle/base/threads";
 import { type Discovery, type Logger, listenHost, logSink, trustedNetworks, type Witness } from "@coracle/pod";
 import { type Member, openRaft, type Raft, type RaftMember, type RaftMetrics, type RaftOptions } from "@coracle/raft";
 import { type Auth, createAuth } from "../auth/auth.ts";
 import type { Tokens } from "../auth/tokens.ts";
 import { type EtcdServer, type ServeEtcdOptions, serveEtcd } from "../etcd/serve.ts";
+import { CATCH_UP } from "../http/closed-route.ts";
 import type { RunningMember } from "../http/context.ts";
 import { dialRaft } from "../http/dial.ts";
 import { RESTORE_ROOM } from "../http/restore-messages.ts";
 import { followTls, readTls, type TlsFiles } from "../http/tls.ts";
 import { PREPARED_RESTORE } from "../install/commit.ts";
 import { MemberInstaller } from "../install/installer.ts";
+import { whileOpen } from "../kv/closed.ts";
 import { createKv } from "../kv/kv.ts";
 import { memoryLimits, processMemory, storeOptionsOf } from "../kv/memory.ts";
 import { contentSizeOf, type Room } from "../kv/restore-room.ts";
@@ -75,7 +78,7 @@ export interface MemberOptions {
   readonly logger: Logger;
 }
 
-export interface WhitewaterMember extends RunningMember, ClusterView, Pick<ClientGate, "whyClosed"> {
+export interface WhitewaterMember extends RunningMember, ClusterView, Pick<ClientGate, "whyClosed" | "isStandby"> {
   readonly etcdPort: number;
   /** Whether the leader sees all members active and promoted; undefined if no leader answers. */
   isClusterComplete(): Promise<boolean | undefined>;
@@ -144,14 +147,14 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   const ungated = createAuth({
     kv,
     store,
-    raft: proposing,
+    raft: { ...proposing, propose: whileOpen(proposing, store).propose },
     tokens: options.tokens,
     tokenTtlMs: settings.authTokenTtl * 1000,
     bcryptCost: settings.bcryptCost,
     checkMembers: () => checkMembersSupportUsers(raft),
     onWrongPassword: (user, address) => logger.warn("a wrong password", { user, address }),
   });
-  const { auth, whyClosed, awaitsBackup } = gateClients(ungated, {
+  const { auth, whyClosed, awaitsBackup, isStandby } = gateClients(ungated, {
     store,
     raft,
     settings,
@@ -163,7 +166,16 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   const room = () => roomOf(options, store);
   const hasLostData = () => options.witness.hasLostData?.() === true;
   const gate = { whyClosed, hasLostData, awaitsBackup };
-  const installer = new MemberInstaller({ raft, store, restores: kv.restores, room, signal: stopped.signal, ...gate });
+  const freeBytes = async () => (await freeBytesOn(settings.dataDir)) - mibToBytes(settings.diskReserveMib);
+  const installer = new MemberInstaller({
+    raft,
+    store,
+    restores: kv.restores,
+    room,
+    freeBytes,
+    signal: stopped.signal,
+    ...gate,
+  });
   const installReceiver = await InstallReceiver.open({
     id: options.self.name,
     dir: join(settings.dataDir, "install"),
@@ -210,6 +222,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
     damage: () => (raft.integrity.isStateSound ? undefined : raft.integrity.problem()),
     etcdPort: etcd.port,
     whyClosed,
+    isStandby,
     missingData,
     hasLeader: () => raft.status().leader !== undefined,
     isClusterComplete: () => askIfClusterComplete(raft, reconciler),
@@ -268,6 +281,7 @@ const raftOptions = (
       if (isFeatureProbe(method)) return Buffer.from(featureReplies[method]);
       if (method === RESTORE_ROOM) return Buffer.from(JSON.stringify(roomOf(options, store)));
       if (method === PREPARED_RESTORE) return Buffer.from(installer().restore.prepared);
+      if (method === CATCH_UP) await raft().readBarrier();
       if (method === ETCD_PORT) return Buffer.from(String(etcdPort()));
       if (method === IS_CLUSTER_COMPLETE) return Buffer.from(reconciler().isClusterComplete() ? "yes" : "no");
       if (method === KEEP_LOG) raft().log.keepAfter(Number(Buffer.from(payload).toString()));

@@ -68,6 +68,9 @@ export const SETTINGS = {
   startFromBackup: setting.boolean({
     help: "a new store serves no data until the backup agent has loaded its START_FROM_URL; others ignore this",
   }),
+  standby: setting.boolean({
+    help: "a new store keeps a copy of the backup agent's STANDBY_URL, and is ready, but serves no data until it is promoted; others ignore this",
+  }),
   ignoreDamage: setting.boolean({
     help: "serve what is readable of damaged files, if no intact copy is left; acknowledged writes may be lost",
     default: false,

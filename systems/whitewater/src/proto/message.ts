@@ -37,6 +37,12 @@ const snakeCase = (name: string): string => name.replace(/[A-Z]/g, (letter) => `
 
 const writer = new Writer();
 
+/** Like `decode`, and reports each field that it skips, at any depth. */
+export function decodeReporting<T>(type: Message<T>, input: Uint8Array, onUnknownField: (number: number) => void): T {
+  const reader = new Reader(input, undefined, onUnknownField);
+  return reader.message(type as Message<unknown>, reader.end, 0) as T;
+}
+
 /** Declares a message. `name` is its full name in the documented API; a test compares the table with it. */
 export function message<T>(name: string, shape: Shape<T>): Message<T> {
   const fields: FieldEntry[] = Object.entries<Field<unknown>>(shape).map(([fieldName, field]) => ({

@@ -16,9 +16,11 @@ export class Reader {
   readonly end: number;
   #offset = 0;
   readonly #input: Buffer;
+  readonly #onUnknownField: ((number: number) => void) | undefined;
   #messagesLeft: number;
 
-  constructor(input: Uint8Array, maxMessages = input.length + 1) {
+  constructor(input: Uint8Array, maxMessages = input.length + 1, onUnknownField?: (number: number) => void) {
+    this.#onUnknownField = onUnknownField;
     this.#messagesLeft = maxMessages;
     this.#input = Buffer.isBuffer(input) ? input : Buffer.from(input.buffer, input.byteOffset, input.byteLength);
     this.end = this.#input.length;
@@ -32,7 +34,7 @@ export class Reader {
       const tag = this.#readVarint(end);
       const field = type.fieldsByNumber[tag >>> 3];
       const wireType = tag & 7;
-      if (field === undefined) this.#skip(wireType, end);
+      if (field === undefined) this.#skip(tag, end);
       else if (wireType === wireTypes[field.kind]) this.#readField(decoded, field, end, depth);
       else if (wireType === 2 && field.isRepeated) this.#readPacked(decoded, field, end);
       else throw malformed(`field ${field.name} of ${type.name} has another type`);
@@ -115,7 +117,9 @@ export class Reader {
     throw malformed("a number of more than ten bytes");
   }
 
-  #skip(wireType: number, end: number): void {
+  #skip(tag: number, end: number): void {
+    const wireType = tag & 7;
+    this.#onUnknownField?.(tag >>> 3);
     if (wireType === 0) this.#readVarint(end);
     else if (wireType === 1) this.#offset += 8;
     else if (wireType === 2) this.#offset = this.#readFieldEnd(end);

@@ -10,7 +10,7 @@ import type { Message } from "../proto/message.ts";
 import { Refused } from "../refused.ts";
 import type { RowAllowance } from "./allowance.ts";
 import { authorizeCommand } from "./authorize.ts";
-import { type CommandName, commands, type Request } from "./commands.ts";
+import { allowedWhileClosed, type CommandName, commands, type Request } from "./commands.ts";
 import { type Lease, MAX_TTL } from "./leases.ts";
 import type { Alarm, DeleteRangeResult, Header, PutResult, TxnResult } from "./results.ts";
 import { byKey, sorted } from "./sort.ts";
@@ -26,7 +26,9 @@ export interface LeaseEvents {
   removed(id: bigint): void;
 }
 
-export interface Events extends LeaseEvents, AccountEvents, stagedRestore.RestoreMemory {}
+export interface Events extends LeaseEvents, AccountEvents, stagedRestore.RestoreMemory {
+  closedChanged(): void;
+}
 
 type AccountResults = { readonly [N in keyof typeof accountCommands]: unknown };
 
@@ -47,6 +49,7 @@ export interface Results extends AccountResults {
   readonly restoreFinish: stagedRestore.FinishedRestore;
   readonly restoreDrop: number;
   readonly restoreBeginBackup: number;
+  readonly setClosed: Header;
 }
 
 type Appliers = {
@@ -128,11 +131,22 @@ const appliers: Appliers = {
   restoreFinish: stagedRestore.finish,
   restoreDrop: stagedRestore.drop,
   restoreBeginBackup: stagedRestore.beginBackup,
+  setClosed(state, { reason }, events) {
+    if (reason === (state.closedReason ?? "")) return currentHeader(state);
+    state.closedReason = reason || undefined;
+    events.closedChanged();
+    return currentHeader(state);
+  },
   ...accountAppliers,
 };
 
 /** Commands allowed under the CORRUPT alarm. They change no keys, so that the damage can be examined. */
-const allowedWhileCorrupt: ReadonlySet<string> = new Set(["leaseRenew", "alarm", ...Object.keys(accountCommands)]);
+const allowedWhileCorrupt: ReadonlySet<string> = new Set([
+  "leaseRenew",
+  "alarm",
+  "setClosed",
+  ...Object.keys(accountCommands),
+]);
 
 /**
  * Deletes the keys of these leases in one revision, sorted per lease. Leases are not versioned, so they are removed
@@ -172,6 +186,8 @@ export function applyCommand(state: State, command: Uint8Array, events: Events, 
     const nameAndType = commandsByNumber[body[0] ?? 0];
     if (nameAndType === undefined) return new Refused("malformed");
     const [name, type] = nameAndType;
+    if (state.closedReason !== undefined && !allowedWhileClosed.has(name))
+      return new Refused("store-closed", state.closedReason);
     if (hasAlarm(state, CORRUPT) && !allowedWhileCorrupt.has(name)) return new Refused("corrupt");
     const request = type.decode(body.subarray(1));
     const applier = appliers[name] as (...all: [State, unknown, Events, RowAllowance]) => unknown;

@@ -38,6 +38,7 @@ const permissionChecks: { readonly [N in CommandName]: PermissionCheck<Request<N
   restoreFinish: checkedByInterceptor,
   restoreDrop: checkedByInterceptor,
   restoreBeginBackup: checkedByInterceptor,
+  setClosed: checkedByInterceptor,
   signIn: checkedByInterceptor,
   authEnable: requireRoot,
   authDisable: requireRoot,

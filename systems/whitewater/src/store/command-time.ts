@@ -5,7 +5,8 @@
  * field, so versions that know no times apply the same log alike.
  */
 
-/** Field 2047, of 64 bits. */
+export const TIME_FIELD = 2047;
+/** That field, of 64 bits. */
 const TAG = [0xf9, 0x7f] as const;
 const TIME_OFFSET = 1 + TAG.length;
 const FIELD_BYTES = TAG.length + 8;

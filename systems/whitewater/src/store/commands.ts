@@ -24,6 +24,8 @@ const restoreFinish = message("whitewater.ReplaceFinish", {
   marksStaleLeases: bool(5),
 });
 const restoreDrop = message("whitewater.ReplaceDrop", { id: text(1), parts: int(2) });
+/** An empty reason opens the store. */
+const setClosed = message("whitewater.SetClosed", { reason: text(1) });
 
 /** Never reuse a number, because logs and snapshots contain them. */
 export const commands = {
@@ -41,6 +43,7 @@ export const commands = {
   restoreFinish: [12, restoreFinish],
   restoreDrop: [13, restoreDrop],
   restoreBeginBackup: [14, restoreBegin],
+  setClosed: [15, setClosed],
   ...accountCommands,
 } as const satisfies Readonly<Record<string, readonly [number, Message<never> | Message<unknown>]>>;
 
@@ -61,6 +64,7 @@ const allowedWithoutSpace = new Set<CommandName | undefined>([
   "leaseExpire",
   "alarm",
   "signIn",
+  "setClosed",
 ]);
 
 /**
@@ -68,6 +72,9 @@ const allowedWithoutSpace = new Set<CommandName | undefined>([
  * alarm.
  */
 export const isAllowedWithoutSpace = (command: Uint8Array): boolean => allowedWithoutSpace.has(commandNameOf(command));
+
+/** These change no data. An agent that has a user of its own must sign in to open the store again. */
+export const allowedWhileClosed: ReadonlySet<CommandName | undefined> = new Set(["setClosed", "signIn"] as const);
 
 export type Request<N extends CommandName> = (typeof commands)[N][1] extends Message<infer T> ? T : never;
 

@@ -8,7 +8,7 @@ import { accountFields } from "../accounts/snapshot-rows.ts";
 import { WhitewaterError } from "../errors.ts";
 import { bool, int, many, one, text } from "../proto/fields.ts";
 import { alarmMember } from "../proto/maintenance.ts";
-import { message } from "../proto/message.ts";
+import { decodeReporting, message } from "../proto/message.ts";
 import { leaseRow, totals, versionRow } from "./records.ts";
 import { row } from "./staged-restore.ts";
 
@@ -46,6 +46,7 @@ export const frame = message("whitewater.Frame", {
   stagedRows: many(8, () => row),
   stagedVersions: many(16, () => versionRow),
   ...accountFields,
+  closedReason: text(23),
 });
 
 export type Frame = ReturnType<typeof frame.decode>;
@@ -61,13 +62,16 @@ const badSnapshot = (why: string): WhitewaterError =>
 
 /**
  * Yields the frames in `chunks`, which may be split anywhere. Ignores what follows the end. Throws WhitewaterError
- * `bad-snapshot`, if necessary only at the end.
+ * `bad-snapshot`, if necessary only at the end. `onUnknown` is called for a format or a field of a later version.
  */
-export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Frame, void, void> {
+export async function* framesOf(
+  chunks: AsyncIterable<Uint8Array>,
+  onUnknown = (): void => {},
+): AsyncGenerator<Frame, void, void> {
   let count = 0;
   let sum = 0;
-  for await (const content of contentsOf(chunks)) {
-    const decoded = decode(content);
+  for await (const content of contentsOf(chunks, onUnknown)) {
+    const decoded = decode(content, onUnknown);
     if (decoded.end !== undefined) {
       if (decoded.end.frames !== count || decoded.end.sum !== sum)
         throw badSnapshot("its checksum does not match its content");
@@ -80,15 +84,18 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   throw badSnapshot("it ends too early");
 }
 
-function decode(content: Buffer): Frame {
+function decode(content: Buffer, onUnknown: () => void): Frame {
   try {
-    return frame.decode(content);
+    return decodeReporting(frame, content, onUnknown);
   } catch (cause) {
     throw new WhitewaterError("bad-snapshot", "the snapshot cannot be used: a frame is damaged", { cause });
   }
 }
 
-async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, void> {
+async function* contentsOf(
+  chunks: AsyncIterable<Uint8Array>,
+  onUnknown: () => void,
+): AsyncGenerator<Buffer, void, void> {
   const input = new ByteQueue();
   let hasReadMagic = false;
   let length: number | undefined;
@@ -97,8 +104,10 @@ async function* contentsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Bu
     if (!hasReadMagic) {
       if (input.bytes < magic.length) continue;
       const opening = input.take(magic.length);
-      if (!opening.equals(magic) && !opening.equals(magicWithAccounts))
+      if (!opening.equals(magic) && !opening.equals(magicWithAccounts)) {
+        if (/^WHITEWATER-\d/.test(opening.toString("latin1"))) onUnknown();
         throw badSnapshot("it is not one of whitewater's");
+      }
       hasReadMagic = true;
     }
     while (input.bytes >= (length ?? 4)) {

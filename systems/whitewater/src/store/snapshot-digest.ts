@@ -17,14 +17,18 @@ const unusable = (why: string): WhitewaterError =>
   new WhitewaterError("bad-snapshot", `A restore would refuse this snapshot: ${why}.`);
 
 /** Rejects with `bad-snapshot` if a restore would refuse the content. */
-export async function digestSnapshot(chunks: Chunks): Promise<string> {
+export function digestSnapshot(chunks: Chunks): Promise<string> {
+  return digestFrames(framesOf(chunks));
+}
+
+export async function digestFrames(frames: AsyncIterable<Frame>): Promise<string> {
   const hash = createHash("sha256");
   const users: User[] = [];
   let totals: Frame["totals"];
   let accounts: Frame["accounts"];
   let last: VersionRow | undefined;
   try {
-    for await (const frame of framesOf(chunks)) {
+    for await (const frame of frames) {
       checkOrder(last, frame.versions);
       last = frame.versions.at(-1) ?? last;
       totals ??= frame.totals;

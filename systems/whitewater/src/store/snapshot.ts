@@ -9,7 +9,7 @@ import { crc32 } from "node:zlib";
 import type { Accounts } from "../accounts/accounts.ts";
 import { type AccountRows, loadAccounts } from "../accounts/snapshot-rows.ts";
 import { backupPart, loadAll } from "./backup-restore.ts";
-import { quotaBytesOf } from "./footprint.ts";
+import { type Footprint, quotaBytesOf } from "./footprint.ts";
 import { type Frame, frame, framesOf, lengthPrefix, magic, magicWithAccounts } from "./frames.ts";
 import type { Block } from "./history.ts";
 import type { VersionRow } from "./records.ts";
@@ -21,7 +21,7 @@ import {
   type RestoreMemory,
   type StagedRestore,
 } from "./staged-restore.ts";
-import { alarmKey, attachToLease, emptyState, type State } from "./state.ts";
+import { alarmKey, attachToLease, emptyState, footprintOf, footprintWithRestore, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -42,6 +42,7 @@ export interface CapturedState {
   /** What that restore has received so far. */
   readonly stagedRows: readonly Block[];
   readonly deferredParts: readonly Uint8Array[];
+  readonly closedReason?: string | undefined;
 }
 
 const captureAccounts = ({ isEnabled, revision, users, roles, isUntouched }: Accounts): AccountRows => ({
@@ -50,7 +51,8 @@ const captureAccounts = ({ isEnabled, revision, users, roles, isUntouched }: Acc
   roles: [...roles.values()],
 });
 
-export function capture({ keys, leases, alarms, accounts, finishedRestore, stagedRestore }: State): CapturedState {
+export function capture(state: State): CapturedState {
+  const { keys, leases, alarms, accounts, finishedRestore, stagedRestore, closedReason } = state;
   return {
     revision: keys.revision,
     compactRevision: keys.compactRevision,
@@ -62,6 +64,7 @@ export function capture({ keys, leases, alarms, accounts, finishedRestore, stage
     stagedRestore,
     stagedRows: stagedRestore?.keys.history.capture() ?? [],
     deferredParts: stagedRestore?.deferred.capture() ?? [],
+    closedReason,
   };
 }
 
@@ -97,6 +100,7 @@ function* contents(index: number, captured: CapturedState): Generator<Buffer, vo
   for (const visible of visibleVersions(captured))
     for (const versions of grouped(visible, sizeOf)) yield frame.encode({ versions });
   if (captured.finishedRestore !== undefined) yield frame.encode({ finishedRestore: captured.finishedRestore });
+  if (captured.closedReason !== undefined) yield frame.encode({ closedReason: captured.closedReason });
   yield* stagedRestoreFrames(captured);
 }
 
@@ -158,18 +162,28 @@ function* grouped<T extends VersionRow>(
   if (group.length > 0) yield group;
 }
 
+export interface ReadObserver {
+  /** Called after each frame with the memory that is taken so far. It may throw to end the reading. */
+  readonly onLoaded?: ((footprint: Footprint) => void) | undefined;
+  /** See `framesOf`. */
+  readonly onUnknown?: (() => void) | undefined;
+}
+
 /** Reads the state from `chunks`, which may be split anywhere. Throws WhitewaterError `bad-snapshot`. */
 export async function read(
   chunks: AsyncIterable<Uint8Array>,
   hasRoom: RestoreMemory["hasRoom"] = () => true,
+  { onLoaded, onUnknown }: ReadObserver = {},
 ): Promise<{ state: State; index: number }> {
   const state = emptyState();
   let index = 0;
-  for await (const part of framesOf(chunks)) {
+  for await (const part of framesOf(chunks, onUnknown)) {
     index = part.totals?.index ?? index;
+    if (part.closedReason !== "") state.closedReason = part.closedReason;
     load(state, part);
     loadAccounts(state.accounts, part);
     for (const _ of loadStagedRestore(state, part, hasRoom)); // Runs the generator to its end.
+    onLoaded?.(footprintWithRestore({ footprint: footprintOf(state), stagedRestore: state.stagedRestore }));
   }
   return { state, index };
 }

@@ -15,6 +15,8 @@ export interface State {
   /** The restore whose parts are being collected. */
   stagedRestore?: StagedRestore | undefined;
   finishedRestore?: FinishedRestore | undefined;
+  /** Set once a standby has taken over. It is no part of the content, so no restore and no promotion carries it on. */
+  closedReason?: string | undefined;
 }
 
 export const emptyState = (): State => ({

@@ -15,7 +15,7 @@ import { MassChanges } from "./mass-changes.ts";
 import { checkRevision, range, rangePart } from "./range.ts";
 import { Reclaimer } from "./reclaimer.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
-import { type CapturedState, capture, read, write } from "./snapshot.ts";
+import { type CapturedState, capture, type ReadObserver, read, write } from "./snapshot.ts";
 import type { StagedRestore } from "./staged-restore.ts";
 import { emptyState, footprintOf, footprintWithRestore, type State } from "./state.ts";
 import { runInSlices, STEP_KEYS, type Steps } from "./steps.ts";
@@ -23,7 +23,7 @@ import type { LocalBackup, Store, StoreListener } from "./types.ts";
 import type { KeyVersion } from "./version.ts";
 import { txn } from "./writes.ts";
 
-export interface StoreOptions {
+export interface StoreOptions extends ReadObserver {
   /** Called with the index once commands up to it have been applied or restored; for metrics. */
   readonly onApplied?: (index: number) => void;
   /**
@@ -49,6 +49,7 @@ class ReplicatedStore implements Store {
     signedIn: (user, token) => this.#notifyAccountListeners((listener) => listener.signedIn(user, token)),
     signedOut: (user) => this.#notifyAccountListeners((listener) => listener.signedOut(user)),
     permissionsChanged: () => this.#notifyAccountListeners((listener) => listener.permissionsChanged()),
+    closedChanged: () => this.#notify((listener) => listener.closedChanged?.()),
     hasRoom: (footprint) => this.#options.hasRoomToStage?.(footprint) ?? true,
     evictKeys: () =>
       this.#evictKeys(
@@ -141,6 +142,10 @@ class ReplicatedStore implements Store {
     return this.#state.finishedRestore?.id;
   }
 
+  get closedReason(): string | undefined {
+    return this.#state.closedReason;
+  }
+
   get accounts(): State["accounts"] {
     return this.#state.accounts;
   }
@@ -171,7 +176,7 @@ class ReplicatedStore implements Store {
   }
 
   async restore(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const loading = read(chunks, this.#events.hasRoom);
+    const loading = read(chunks, this.#events.hasRoom, this.#options);
     if (this.#options.fitsTwice?.(footprintWithRestore(this)) === false) {
       this.#state = { ...this.#state, stagedRestore: undefined };
       this.#evictKeys(loading);
@@ -197,7 +202,13 @@ class ReplicatedStore implements Store {
   }
 
   capture(): CapturedState {
-    return capture({ ...this.#loadedState, stagedRestore: undefined });
+    return capture({ ...this.#loadedState, stagedRestore: undefined, closedReason: undefined });
+  }
+
+  handOver(): State {
+    const state = this.#loadedState;
+    this.#state = emptyState();
+    return state;
   }
 
   range(request: RangeRequest): RangeResult | Promise<RangeResult> {

@@ -11,6 +11,7 @@ import type { MassChanges } from "./mass-changes.ts";
 import type { Alarm, RangeResult, TxnResult } from "./results.ts";
 import type { CapturedState } from "./snapshot.ts";
 import type { StagedRestore } from "./staged-restore.ts";
+import type { State } from "./state.ts";
 import type { KeyVersion } from "./version.ts";
 
 export interface StoreListener extends LeaseEvents {
@@ -18,6 +19,8 @@ export interface StoreListener extends LeaseEvents {
   changed(versions: readonly KeyVersion[]): void;
   /** The whole state was replaced: by a later one of the same history, or by a backup. */
   restored(isBackup?: boolean): void;
+  /** An entry has changed `closedReason`. */
+  closedChanged?(): void;
 }
 
 export type LocalBackup = Pick<StagedRestore, "keys" | "rowCount" | "metadata">;
@@ -53,6 +56,8 @@ export interface Store extends StateMachine {
   /** Whether a restore has ever replaced its content. */
   readonly isRestored: boolean;
   readonly lastRestoreId: string | undefined;
+  /** Set while the store serves no clients, because a standby has taken over. Entries that would change it are refused. */
+  readonly closedReason: string | undefined;
   /** Gives a restore with `isLocal` its content. Returns the new `stagedRestore`; undefined if `begun` is no longer that. */
   stageLocally(begun: StagedRestore, content: LocalBackup): StagedRestore | undefined;
   readonly massChanges: Pick<MassChanges, "between">;
@@ -60,6 +65,8 @@ export interface Store extends StateMachine {
   backup(): AsyncIterable<Uint8Array>;
   /** The same content, to be written in another format. */
   capture(): CapturedState;
+  /** Gives up its state, and is empty afterwards. Only for a store outside a Raft group, after `waitForReclaim`. */
+  handOver(): State;
   range(request: RangeRequest): RangeResult | Promise<RangeResult>;
   /** Reads the first keys of a range, as many as one streamed message should hold. */
   rangePart(request: RangeRequest): RangeResult | Promise<RangeResult>;

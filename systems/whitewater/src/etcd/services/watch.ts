@@ -1,11 +1,11 @@
 /** etcdserverpb.Watch: many watches on one stream. */
-import { WhitewaterError } from "../../errors.ts";
+import { systemCode, WhitewaterError } from "../../errors.ts";
 import type { WatchEvent, Watcher } from "../../kv/types.ts";
 import { type LazyList, mapLazily } from "../../proto/chunked.ts";
 import { watchRequest, watchResponse } from "../../proto/watch.ts";
 import { grpc } from "../../refusals.ts";
 import type { EtcdContext } from "../context.ts";
-import { goErrorText, type Service, service, streaming } from "../grpc.ts";
+import { goErrorText, refuseCall, type Service, service, streaming } from "../grpc.ts";
 import type { CallHandler, ServerCall } from "../http2/call.ts";
 import { LargeResponse } from "../large-response.ts";
 import { fragmentsOf } from "./fragments.ts";
@@ -56,7 +56,8 @@ class WatchStream implements CallHandler {
       else if (progressRequest !== undefined) this.#sendStreamProgress();
     } catch (error) {
       if (!(error instanceof WhitewaterError)) throw error;
-      this.#call.end(grpc.internal, error.message);
+      if (isStoreClosed(error)) this.#refuseStream(error);
+      else this.#call.end(grpc.internal, error.message);
     }
   }
 
@@ -76,6 +77,11 @@ class WatchStream implements CallHandler {
 
   #send(response: Response): boolean {
     return this.#call.send(watchResponse.encode({ header: this.#context.header(), ...response }));
+  }
+
+  /** Clients give up a watch that is canceled. After a stream's end, they resume it wherever their endpoints lead. */
+  #refuseStream(error: unknown): void {
+    refuseCall(this.#call, error, this.#context.onFault);
   }
 
   #create(request: CreateRequest): void {
@@ -108,6 +114,7 @@ class WatchStream implements CallHandler {
       this.#context.kv.checkWatch(rangeOf(request));
       return undefined;
     } catch (error) {
+      if (isStoreClosed(error)) throw error;
       return goErrorText(error);
     }
   }
@@ -135,7 +142,8 @@ class WatchStream implements CallHandler {
       },
       refused: (error) => {
         this.#watches.delete(watchId);
-        this.#send({ watchId, canceled: true, cancelReason: goErrorText(error) });
+        if (isStoreClosed(error)) this.#refuseStream(error);
+        else this.#send({ watchId, canceled: true, cancelReason: goErrorText(error) });
       },
     });
     return {
@@ -211,6 +219,8 @@ class WatchStream implements CallHandler {
     return this.#nextId++;
   }
 }
+
+const isStoreClosed = (error: unknown): boolean => systemCode(error) === "store-closed";
 
 /** An empty key stands for the smallest one. */
 const rangeOf = ({ key, rangeEnd }: CreateRequest) => ({ key: key === "" ? "\0" : key, rangeEnd });

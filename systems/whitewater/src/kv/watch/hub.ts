@@ -3,6 +3,7 @@
  * reads the store's history in limited steps to catch up) or `paused` (its client is slow, and nothing is buffered for
  * it). The generators yield a cost, in keys, so that `steps.ts` can spread the work over event-loop turns.
  */
+import type { WhitewaterError } from "../../errors.ts";
 import type { LazyList } from "../../proto/chunked.ts";
 import type { Changes } from "../../store/history.ts";
 import { BYTES_PER_KEY, runInSlices, STEP_KEYS, type Steps } from "../../store/steps.ts";
@@ -82,6 +83,13 @@ export class WatchHub {
       if (watch.nextRevision <= revision + 1) continue;
       this.#end(watch);
       watch.sink.compacted(revision);
+    }
+  }
+
+  refuseAll(error: WhitewaterError): void {
+    for (const watch of this.#watches) {
+      this.#end(watch);
+      watch.sink.refused?.(error);
     }
   }
 
