@@ -55,5 +55,13 @@ export type {
   SurveyOptions,
   Unsuited,
 } from "./source.ts";
+export {
+  describeStandbySource,
+  type PromoteOptions,
+  promote,
+  type Standby,
+  type StandbyOptions,
+  startStandby,
+} from "./standby/standby.ts";
 export type { PromoteResult, StandbyStatus } from "./standby/status.ts";
 export type { SuccessionStatus } from "./succession/status.ts";

@@ -9,7 +9,7 @@ import type { BackupSystem } from "./source.ts";
 const SAMPLED_RUNS = 200;
 const MIN_INTERVAL_MS = 100;
 /** With more, a living agent could be silent for so long that another takes it for dead. */
-const MAX_INTERVAL_MS = 10_000;
+export const MAX_INTERVAL_MS = 10_000;
 
 /** Parses a recovery window, such as `7d`, `36h` or `2 weeks`, into milliseconds. */
 export function parseRetention(text: string): number {

@@ -4,6 +4,7 @@ import { BackupError } from "../errors.ts";
 import { formatTime, MINUTE_MS } from "../units.ts";
 import { claimStore, type Departure } from "./claim.ts";
 import { describeSource, type Sighting } from "./context.ts";
+import { FENCE_EVERY_MS, Fence } from "./fence.ts";
 import { FinalLogs } from "./final-logs.ts";
 import { sleep, within } from "./runtime.ts";
 import type { AgentStatus } from "./status.ts";
@@ -11,6 +12,7 @@ import { type AgentContext, createStopper, pollMsOf, repeat, tracked } from "./s
 import { StoreArchiver } from "./store-archiver.ts";
 
 const FLUSH_POLL_MS = 50;
+const FENCE_SOON_MS = 200;
 const LAST_FLUSH_MS = 3000;
 /** Pods that are deleted together get their signals up to this far apart. */
 const STOP_SKEW_MS = 4000;
@@ -21,6 +23,7 @@ export class Archiver {
   readonly #stopper = createStopper();
   readonly #serially = createSerialQueue();
   readonly #finalLogs: FinalLogs;
+  readonly #fence: Fence;
   #tasks: Promise<unknown>;
   #current: StoreArchiver | undefined;
   /** The id on the disks that `#current` archives. */
@@ -33,14 +36,17 @@ export class Archiver {
 
   constructor(context: Omit<AgentContext, "signal">) {
     const { signal } = this.#stopper;
+    const canClose = context.source.setClosed && true;
     this.#startedAtMs = context.runtime.wallMs();
     this.#finalLogs = new FinalLogs({ ...context, signal }, (shard) => this.#current?.tipOf(shard));
-    this.#context = { ...context, signal, source: this.#finalLogs.source };
+    this.#context = { ...context, signal, source: this.#finalLogs.source, canClose };
+    this.#fence = new Fence(this.#context, (limit) => this.flush(limit));
     const everyMs = context.source.readLog ? pollMsOf(context) : MINUTE_MS;
     this.#tasks = repeat(this.#context, { everyMs, maxRetryMs: Math.min(everyMs, 10_000) }, async () => {
       // While the store is written, each segment has asked already.
       if (Math.abs(context.runtime.wallMs() - this.#refreshedAtMs) >= 0.9 * everyMs) await this.#refresh();
     });
+    if (canClose) this.#tasks = Promise.all([this.#tasks, this.#keepFenced()]);
     if (!context.source.members) return;
     const followStops = () => (this.#finalLogs.isPending ? this.#catchUp() : this.#finalLogs.review());
     this.#tasks = Promise.all([this.#tasks, repeat(this.#context, { everyMs }, followStops)]);
@@ -75,6 +81,7 @@ export class Archiver {
       findings,
       lastLoss: tally.lastLoss ?? null,
       trialDueAtMs: this.#context.trialSchedule?.nextAfter(findings?.trialAtMs ?? this.#startedAtMs) ?? null,
+      ...(this.#fence.status && { succession: this.#fence.status }),
     };
   }
 
@@ -114,6 +121,15 @@ export class Archiver {
       logger.warn("the archive ends, and may lack the last writes", { restorableAt, reason: tally.lastError?.message });
     this.#stopper.abort();
     await Promise.all([this.#tasks, this.#current?.stop(), this.#finalLogs.released()]);
+  }
+
+  #keepFenced(): Promise<void> {
+    const check = async () => {
+      const store = this.#current;
+      if (!store || store.shards.length === 0) return "soon";
+      return tracked(this.#context, "promotions", () => this.#fence.check(store));
+    };
+    return repeat(this.#context, { everyMs: FENCE_EVERY_MS, soonMs: FENCE_SOON_MS }, check);
   }
 
   async #flushLast(signal: AbortSignal): Promise<boolean> {

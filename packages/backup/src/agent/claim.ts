@@ -21,6 +21,8 @@ import { resumePoint } from "./segments.ts";
 export interface ClaimContext extends ArchiveContext {
   readonly system: string;
   readonly location: Location;
+  /** Whether the store is closed once a standby is promoted. */
+  readonly canClose?: boolean | undefined;
 }
 
 /** A store that the members have turned out not to continue. */
@@ -60,7 +62,7 @@ export async function recordOwner(context: ClaimContext, store: string, minMs = 
   const { destination, runtime, location, signal, system } = context;
   const name = { atMs: Math.max(runtime.wallMs(), minMs), id: runtime.newId() };
   const key = recordKey(storeRoot(system, store), "owner", name);
-  await destination.put(key, encodeRecord(key, { location }), signal);
+  await destination.put(key, encodeRecord(key, { location, canClose: context.canClose }), signal);
 }
 
 export async function recordParent(

@@ -81,6 +81,16 @@ export async function registerMetrics(
     "Keys or wallets of the last day that the newest backup lacks",
     () => status().findings?.missingKeys ?? 0,
   );
+  gauge("coracle_backup_store_closed", "1 if another store has taken this one's place", () =>
+    Number(status().succession?.successor !== undefined),
+  );
+  gauge("coracle_backup_lacked_entries", "Entries of this closed store that its successor lacks", () =>
+    (status().succession?.successor?.lacks ?? []).reduce((sum, each) => sum + each.lastIndex - each.firstIndex + 1, 0),
+  );
+  gauge("coracle_backup_parent_serving", "1 if the store that this one has replaced may still serve", () => {
+    const { isParentServing, isParentUntold } = status().succession ?? {};
+    return Number(isParentServing === true || isParentUntold === true);
+  });
   total("coracle_backup_lost_objects_total", "Objects that were found missing from the archive", () => tally.losses);
   total("coracle_backup_gaps_total", "Gaps in the archived log", () => tally.gaps);
   total("coracle_backup_uploaded_bytes_total", "Bytes sent to the destination", () => tally.uploadedBytes);

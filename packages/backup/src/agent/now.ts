@@ -100,6 +100,7 @@ async function withMembers<T>(
   const context = {
     system: system.name,
     location,
+    canClose: source.setClosed && true,
     source,
     destination: retrying(destination, log),
     recipients,

@@ -7,7 +7,7 @@ import type { LogBatch, LogEntry, Position } from "../source.ts";
 
 /** With their ten merged segments, they fill one page of S3's listing. */
 const MAX_SPAN_SEGMENTS = 990;
-const MAX_HEARTBEAT_MS = 30_000;
+export const MAX_HEARTBEAT_MS = 30_000;
 const IDLE_AFTER_MS = 60_000;
 /** Well below the lag between shards at which a restore asks which moment is meant. */
 const IDLE_HEARTBEAT_MS = 5000;

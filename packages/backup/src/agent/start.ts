@@ -11,7 +11,7 @@ import { Archiver } from "./archiver.ts";
 import { registerMetrics } from "./metrics.ts";
 import { systemRuntime } from "./runtime.ts";
 import { type AgentStatus, Tally } from "./status.ts";
-import { createStopper } from "./steps.ts";
+import { createStopper, type Heritage } from "./steps.ts";
 
 export interface AgentOptions {
   /** The caller disposes of it, after the agent has stopped. */
@@ -32,6 +32,8 @@ export interface AgentOptions {
   readonly scratch?: string | undefined;
   readonly logger?: Logger | undefined;
   readonly metrics?: Registry | undefined;
+  /** What `Standby.promoted` has resolved with, for a store that began as a standby. Since 0.4.0. */
+  readonly heritage?: Heritage | undefined;
 }
 
 export interface BackupAgent extends AsyncDisposable {
@@ -79,6 +81,7 @@ export async function startAgent(system: BackupSystem, options: AgentOptions): P
     destination,
     logger,
     tally,
+    heritage: options.heritage,
     onUploaded,
     runtime: systemRuntime,
   });

@@ -3,7 +3,7 @@ import type { Logger } from "@coracle/pod";
 import type { SuccessionStatus } from "../succession/status.ts";
 import type { Findings } from "./findings.ts";
 
-export type AgentOperation = "destination" | "describe" | "base" | "log" | "retention";
+export type AgentOperation = "destination" | "describe" | "base" | "log" | "retention" | "promotions";
 
 export interface AgentError {
   readonly atMs: number;
@@ -63,7 +63,14 @@ export interface AgentStatus {
 
 /** Counts what the agent does, and knows which of its steps are failing. */
 export class Tally {
-  readonly failures: Record<AgentOperation, number> = { destination: 0, describe: 0, base: 0, log: 0, retention: 0 };
+  readonly failures: Record<AgentOperation, number> = {
+    destination: 0,
+    describe: 0,
+    base: 0,
+    log: 0,
+    retention: 0,
+    promotions: 0,
+  };
   gaps = 0;
   losses = 0;
   lastLoss: AgentStatus["lastLoss"] = null;

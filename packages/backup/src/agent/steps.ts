@@ -1,10 +1,19 @@
 /** How the agent repeats its steps, and accounts for their failures. */
 import { setMaxListeners } from "node:events";
 import type { Logger } from "@coracle/pod";
+import type { Destination } from "../destination/types.ts";
+import type { PromotionFacts } from "../format/promotions.ts";
 import type { Schedule } from "../settings.ts";
 import type { ClaimContext } from "./claim.ts";
 import { sleep } from "./runtime.ts";
 import type { AgentOperation, Tally } from "./status.ts";
+
+/** Of a store that began as a standby. */
+export interface Heritage {
+  /** Its parent's archive, if that is not its own. */
+  readonly parentDestination?: Destination | undefined;
+  readonly promoted?: { readonly store: string; readonly facts: PromotionFacts } | undefined;
+}
 
 export interface AgentContext extends ClaimContext {
   readonly shard?: number;
@@ -15,6 +24,7 @@ export interface AgentContext extends ClaimContext {
   readonly intervalMs: number;
   readonly logger: Logger;
   readonly tally: Tally;
+  readonly heritage?: Heritage | undefined;
 }
 
 interface Pace {

@@ -3,6 +3,7 @@
  * wrote meanwhile. That takes neither a lock nor conditional writes, which not every destination has.
  */
 import { type SegmentName, type Span, spanId } from "../format/names.ts";
+import type { Position } from "../source.ts";
 import type { Base, Branch, Tip } from "./types.ts";
 
 /** The last span of each writer. The end of any other is in its successor's name. */
@@ -34,9 +35,15 @@ export function branchesOf(spans: readonly Span[], tips: readonly (readonly [Spa
 }
 
 /** Whether the branch passes through the base's last entry, so that its later entries can be applied to the base. */
-export function continues({ timeline, spans, tip }: Branch, base: Base): boolean {
-  const { epoch, index } = base.facts.position;
+export const continues = (branch: Branch, { timeline, facts }: Base): boolean =>
+  passesThrough(branch, timeline, facts.position);
+
+export function passesThrough(
+  { timeline, spans, tip }: Branch,
+  ofTimeline: string,
+  { epoch, index }: Position,
+): boolean {
   const start = spans[0]?.after ?? tip.position;
-  if (timeline !== base.timeline || index < start.index || index > tip.position.index) return false;
+  if (timeline !== ofTimeline || index < start.index || index > tip.position.index) return false;
   return (spans.findLast(({ after }) => after.index < index) ?? start).epoch === epoch;
 }

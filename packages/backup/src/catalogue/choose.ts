@@ -8,6 +8,7 @@ import { formatTime } from "../units.ts";
 import { hasLog, lacksOnlyLeavingShards, newestMoment, restorableRanges } from "./coverage.ts";
 import {
   firstSeenMs,
+  isRehearsal,
   isRestoredSinceBackup,
   isWrittenAfter,
   lastRestore,
@@ -140,7 +141,17 @@ function headsOf(stores: readonly Catalogue[], location: Location | undefined): 
         lastSeenMs(parent) <= atMs &&
         (reason === "restore" || !isWrittenAfter(parent, untilMs)),
     );
-  const ends = stores.filter((parent) => !stores.some((child) => child !== parent && succeeds(child, parent)));
+  // A promotion says which it is. Its parent may go on archiving while it is closed.
+  const hasTakenOver = (child: Catalogue, parent: Catalogue) =>
+    child.parents.some(
+      ({ store, promotion, untilMs }) =>
+        store === parent.store && promotion && promotion !== "rehearsal" && !isWrittenAfter(parent, untilMs),
+    );
+  const isReplaced = (parent: Catalogue) =>
+    stores.some((child) => child !== parent && (succeeds(child, parent) || hasTakenOver(child, parent)));
+  const ends = stores.filter(
+    (store) => !isReplaced(store) && (!isRehearsal(store) || isSamePlace(placeOf(store), location)),
+  );
   const heads = ends.length > 0 ? ends : stores;
   const local = heads.filter((head) => isSamePlace(placeOf(head), location));
   const hasOutlived = (head: Catalogue, own: Catalogue) =>

@@ -21,6 +21,11 @@ export const firstSeenMs = ({ bases }: Catalogue): number => bases[0]?.facts.tim
 export const lastRestore = ({ parents }: Catalogue): Parent | undefined =>
   parents.findLast(({ reason }) => reason === "restore");
 
+/** Set if the store began as a standby. */
+export const promotionOf = ({ parents }: Catalogue): Parent | undefined =>
+  parents.findLast(({ promotion }) => promotion);
+export const isRehearsal = (catalogue: Catalogue): boolean => promotionOf(catalogue)?.promotion === "rehearsal";
+
 /** Adds the restores that only the log tells of. A fork's log may begin before the fork, with those of its parent. */
 export function withLoggedRestores(
   recorded: readonly Parent[],

@@ -7,6 +7,7 @@ import { sweepScratch } from "../scratch.ts";
 import { parseInterval, parseRetention } from "../settings.ts";
 import type { BackupSystem } from "../source.ts";
 import { destinationOf, recipientsOf } from "./inputs.ts";
+import { followUntilPromoted } from "./standby.ts";
 import { startFromBackup } from "./start-from.ts";
 
 /**
@@ -31,8 +32,10 @@ export async function serveAgent(system: BackupSystem, env: NodeJS.ProcessEnv): 
     // An emptyDir outlives a container that was killed during a backup, or with a command in it.
     if (settings.scratch) await rm(settings.scratch, { recursive: true, force: true });
     if (env.BACKUP_SCRATCH && env.KUBERNETES_SERVICE_HOST) await sweepScratch(env.BACKUP_SCRATCH);
+    const heritage = await followUntilPromoted(system, env, { logger, health, destination });
+    using _parent = heritage?.parentDestination;
     const firstLoad = await startFromBackup(system, env, { logger, health, destination, scratch: settings.scratch });
-    const agent = await startAgent(system, { ...settings, destination, logger, metrics: health.metrics });
+    const agent = await startAgent(system, { ...settings, destination, logger, heritage, metrics: health.metrics });
     health.serveJson("/backups", agent.status);
     const phases = [
       { name: "health", stop: () => health.stop() },

@@ -12,6 +12,7 @@ import { verifyBackups } from "../recovery/verify.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
 import { type CommandIo, destinationOf, recipientsOf } from "./inputs.ts";
+import { promoteFromEnv } from "./standby.ts";
 
 export interface Flags {
   readonly from?: string;
@@ -27,6 +28,9 @@ export interface Flags {
   readonly preview?: boolean;
   readonly yes?: boolean;
   readonly backup?: boolean;
+  readonly planned?: boolean;
+  readonly rehearsal?: boolean;
+  readonly force?: boolean;
 }
 
 interface Call {
@@ -115,6 +119,17 @@ export const subcommands: Readonly<Record<string, Subcommand>> = {
       "--at <time>": "when the restore was made (default: now)",
     },
     run: restored,
+  },
+  promote: {
+    help: "let a standby take over, or open a store again that one has closed",
+    flags: {
+      "--json": common["--json"],
+      "--dry-run": "say how much would be lost, but change nothing",
+      "--planned": "close the source first, and lose nothing",
+      "--rehearsal": "leave the source alone, and serve a copy beside it",
+      "--force": "go on although the source is alive, or its archive can't be read or written",
+    },
+    run: ({ system, options, flags, io }) => promoteFromEnv(system, { ...options, ...flags }, io.env),
   },
 };
 

@@ -139,8 +139,10 @@ export const lostKey = (root: string, base: BaseName): string => `${catalogueFol
 export const trialKey = (root: string, { atMs, outcome }: Trial): string =>
   `${catalogueFolder(root)}${time(atMs)}.${outcome}.trial`;
 
-export const recordKey = (root: string, kind: "owner" | "parent" | "restored", { atMs, id }: RecordName): string =>
-  `${catalogueFolder(root)}${time(atMs)}.${id}.${kind}`;
+export const recordName = ({ atMs, id }: RecordName): string => `${time(atMs)}.${id}`;
+
+export const recordKey = (root: string, kind: "owner" | "parent" | "restored", name: RecordName): string =>
+  `${catalogueFolder(root)}${recordName(name)}.${kind}`;
 
 /** A fork is named after the id on the members' disks, which it shares with the store that it has left. */
 export const forkName = (diskId: string, fingerprint: string): string => `${diskId}-fork-${fingerprint.slice(0, 8)}`;

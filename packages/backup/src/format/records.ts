@@ -4,6 +4,19 @@ import { oneLine, oneLineEach } from "@coracle/base/quote";
 import type { Location } from "../location.ts";
 import type { BaseFacts, LogEvent } from "../source.ts";
 import { RANGE_NAME } from "./block-range.ts";
+import {
+  type Check,
+  isCount,
+  isFlag,
+  isLocation,
+  isPosition,
+  isText,
+  isTime,
+  listOf,
+  matches,
+  optional,
+  shape,
+} from "./checks.ts";
 import { FILE_NAME } from "./names.ts";
 import { checksum, checkVersion, damaged, FORMAT_VERSION, wrongChecksum } from "./objects.ts";
 
@@ -45,7 +58,11 @@ export interface EventsRecord {
 
 export interface OwnerRecord {
   readonly location: Location;
+  /** Whether this agent closes the store once a standby is promoted. Since 0.4.0. */
+  readonly canClose?: boolean | undefined;
 }
+
+export type PromotionKind = "failover" | "planned" | "rehearsal";
 
 /** Where a store's data has come from. */
 export interface ParentRecord {
@@ -61,30 +78,9 @@ export interface ParentRecord {
   readonly untilMs: number;
   /** Set if only this shard was restored. */
   readonly shard?: number | undefined;
+  /** Set if the restore was the promotion of a standby. Since 0.4.0. */
+  readonly promotion?: PromotionKind | undefined;
 }
-
-type Check = (value: unknown) => boolean;
-
-const isText: Check = (value) => typeof value === "string";
-const isFlag: Check = (value) => typeof value === "boolean";
-const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
-const isTime: Check = (value) => isCount(value) && (value as number) < 1e15;
-const matches =
-  (pattern: RegExp): Check =>
-  (value) =>
-    typeof value === "string" && pattern.test(value);
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined || check(value);
-const listOf =
-  (check: Check): Check =>
-  (value) =>
-    Array.isArray(value) && value.every(check);
-const shape =
-  (checks: Record<string, Check>): Check =>
-  (value) =>
-    value instanceof Object && Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
 
 const isManifest = shape({
   release: isText,
@@ -92,7 +88,7 @@ const isManifest = shape({
   isOrigin: isFlag,
   recipients: listOf(isText),
   facts: shape({
-    position: shape({ epoch: isCount, index: isCount }),
+    position: isPosition,
     timeMs: isTime,
     digest: isText,
     summary: isText,
@@ -110,39 +106,38 @@ const isEventsRecord = shape({
   events: listOf(shape({ index: isCount, timeMs: isTime, text: isText })),
 });
 
-const isOwnerRecord = shape({
-  location: (value) => value instanceof Object && Object.values(value).every(isText),
-});
+const isOwnerRecord = shape({ location: isLocation, canClose: optional(isFlag) });
 
 const isParentRecord = shape({
   reason: matches(/^(copy|behind|restore)$/),
   store: optional(isText),
   untilMs: isTime,
   shard: optional(isCount),
+  promotion: optional(matches(/^(failover|planned|rehearsal)$/)),
 });
 
-export function encodeRecord(key: string, record: Manifest | EventsRecord | OwnerRecord | ParentRecord): Buffer {
+export function encodeRecord(key: string, record: object): Buffer {
   const content = { format: "blocks" in record ? RANGES_FORMAT_VERSION : FORMAT_VERSION, ...record };
   return Buffer.from(JSON.stringify({ ...content, sha256: checksumOf(key, content) }));
 }
 
 /** Whoever may write to the destination chooses the phrases that listings show, so each is made one line. */
 export function decodeManifest(key: string, bytes: Buffer): Manifest {
-  const manifest = decode(key, bytes, isManifest) as Manifest;
+  const manifest = decodeRecord(key, bytes, isManifest) as Manifest;
   const { release, facts } = manifest;
   return { ...manifest, release: oneLine(release), facts: { ...facts, summary: oneLine(facts.summary) } };
 }
 
 export const decodeEvents = (key: string, bytes: Buffer) =>
-  oneLineEach(decode(key, bytes, isEventsRecord)) as EventsRecord;
+  oneLineEach(decodeRecord(key, bytes, isEventsRecord)) as EventsRecord;
 export const decodeOwner = (key: string, bytes: Buffer) =>
-  oneLineEach(decode(key, bytes, isOwnerRecord)) as OwnerRecord;
+  oneLineEach(decodeRecord(key, bytes, isOwnerRecord)) as OwnerRecord;
 export const decodeParent = (key: string, bytes: Buffer) =>
-  oneLineEach(decode(key, bytes, isParentRecord)) as ParentRecord;
+  oneLineEach(decodeRecord(key, bytes, isParentRecord)) as ParentRecord;
 
 const checksumOf = (key: string, content: object) => checksum(key, JSON.stringify(content)).toString("hex");
 
-function decode(key: string, bytes: Buffer, isValid: Check): unknown {
+export function decodeRecord(key: string, bytes: Buffer, isValid: Check): unknown {
   const { sha256, ...content } = parseObject(key, bytes);
   if (sha256 !== checksumOf(key, content)) throw wrongChecksum(key);
   const { format, ...record } = content;

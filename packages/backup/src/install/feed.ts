@@ -46,7 +46,7 @@ function nextPart(links: readonly Link[]): Part | undefined {
   return parts.find((part) => typeof part === "string") ?? parts[0];
 }
 
-async function* piecesOf(part: Part, content: Chunks): AsyncGenerator<Piece> {
+export async function* piecesOf(part: Part, content: Chunks): AsyncGenerator<Piece> {
   // A piece is copied into its requests before the next is made.
   const buffer = Buffer.allocUnsafe(PIECE_BYTES);
   let [offset, filled] = [0, 0];

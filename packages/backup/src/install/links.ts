@@ -57,17 +57,31 @@ export async function withLinks<T>(
 }
 
 async function whileConnected<T>(
-  { members, secrets, connect }: InstallSurvey,
+  survey: InstallSurvey,
   signal: AbortSignal,
   work: (links: readonly Link[]) => Promise<T>,
 ): Promise<T> {
+  await using dialer = dialerFor(survey, signal);
+  return await work(await allEnded(survey.members.map(dialer.open)));
+}
+
+export interface Dialer extends AsyncDisposable {
+  /** For a member of the last survey. Rejects with a `MemberError`. */
+  open(peer: InstallPeer): Promise<Link>;
+  /** Takes the members, addresses and secrets of a later survey. Links to those that are unchanged go on. */
+  update(survey: InstallSurvey): void;
+}
+
+export function dialerFor(first: InstallSurvey, signal: AbortSignal): Dialer {
+  const { connect } = first;
+  let survey = first;
   const failures = new Map<string, Error>();
   const endpoint = createEndpoint({
-    ...wireOptionsOf(() => secrets),
+    ...wireOptionsOf(() => survey.secrets),
     id: `agent-${randomUUID()}`,
     listen: false,
-    connect,
-    handlers: { down: (id, reason) => void failures.set(id, reason) },
+    connect: connect && ((peer, signal) => (survey.connect ?? connect)(peer, signal)),
+    handlers: { up: (id) => void failures.delete(id), down: (id, reason) => void failures.set(id, reason) },
   });
   const ask = async (id: string, method: string, message: Buffer): Promise<MemberStatus> => {
     try {
@@ -78,20 +92,22 @@ async function whileConnected<T>(
       throw new MemberError(`${id}: ${messageOf(failures.get(id) ?? cause)}`, { cause });
     }
   };
-  const open = async ({ id, shard }: InstallPeer): Promise<Link> => {
-    while (!endpoint.isConnected(id) && !failures.has(id) && (await pause(CONNECT_POLL_MS, signal)));
-    const call: Link["call"] = async (method, request, bytes) => {
-      link.status = await ask(id, method, encodeMessage(request, bytes));
-    };
-    const link = { id, shard, call, status: await ask(id, "status", encodeMessage({})) };
-    return link;
+  endpoint.setPeers(survey.members);
+  return {
+    async open({ id, shard }) {
+      while (!endpoint.isConnected(id) && !failures.has(id) && (await pause(CONNECT_POLL_MS, signal)));
+      const call: Link["call"] = async (method, request, bytes) => {
+        link.status = await ask(id, method, encodeMessage(request, bytes));
+      };
+      const link = { id, shard, call, status: await ask(id, "status", encodeMessage({})) };
+      return link;
+    },
+    update(next) {
+      survey = next;
+      endpoint.setPeers(next.members);
+    },
+    [Symbol.asyncDispose]: () => endpoint.stop(),
   };
-  try {
-    endpoint.setPeers(members);
-    return await work(await allEnded(members.map(open)));
-  } finally {
-    await endpoint.stop();
-  }
 }
 
 /** Like `Promise.all`, but it leaves nothing running. */

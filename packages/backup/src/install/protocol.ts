@@ -3,6 +3,7 @@ import type { WireOptions } from "@coracle/wire";
 import type { Chunks } from "../destination/types.ts";
 import { BackupError } from "../errors.ts";
 import type { LogEntry, StagedCopy } from "../source.ts";
+import type { StandbyRequests, StandbyState } from "./standby-protocol.ts";
 import type { InstallerState, InstallJob, RemoteHistory } from "./types.ts";
 
 export const PIECE_BYTES = 2 << 20;
@@ -47,6 +48,8 @@ export interface Receipt {
   readonly staged?: { readonly copy: StagedCopy; readonly atMs: number };
   /** Set once the copy has become the member's data. */
   readonly isSpent?: boolean;
+  /** Set if the copy is a standby's, and so in that one's folder. */
+  readonly standbyCopy?: number;
 }
 
 /** How far a member is: in bytes of the base, in entries after it, or as a share of its check. */
@@ -63,9 +66,11 @@ export interface MemberStatus extends InstallerState, Partial<Receipt> {
   readonly wanted?: Cursor | undefined;
   /** Why staging has ended without a copy. */
   readonly failure?: string | undefined;
+  /** Absent if its release can't be a standby. */
+  readonly standby?: StandbyState | undefined;
 }
 
-export interface Requests {
+export interface Requests extends StandbyRequests {
   status: object;
   /** Begins to stage, or goes on. It takes the place of another job. */
   begin: { readonly job: InstallJob } & Pick<RemoteHistory, "shard" | "base">;

@@ -18,16 +18,20 @@ import {
   wireOptionsOf,
 } from "./protocol.ts";
 import { Staging } from "./staging.ts";
+import { standbyDiskIn } from "./standby-disk.ts";
+import { StandbyKeeper } from "./standby-keeper.ts";
 import type { Installer, InstallerState } from "./types.ts";
 
 const RECEIPT_FILE = "receipt.json";
 const TIDY_EVERY_MS = 1000;
 /** An empty store serves again once its restore has been silent for so long. */
 const HOLD_MS = 5 * MINUTE_MS;
+/** A standby's copy takes long to load, so it is not given up for a passing state of the member. */
+const OCCUPIED_MS = 10 * MINUTE_MS;
 
 export interface ReceiverOptions {
   readonly id: string;
-  /** A folder of its own on the data volume. It is made when it is needed. */
+  /** A folder of its own on the data volume. It is made when it is needed, as is `DIR-standby` beside it. */
   readonly dir: string;
   /** The members' secrets. Without one, nobody can connect. */
   readonly secrets: () => readonly string[];
@@ -42,6 +46,7 @@ export class InstallReceiver {
   readonly #options: ReceiverOptions;
   readonly #copyDir: string;
   readonly #endpoint: WireEndpoint;
+  readonly #standby: StandbyKeeper;
   readonly #serially = createSerialQueue();
   #receipt: Receipt | undefined;
   #staging: Staging | undefined;
@@ -49,6 +54,7 @@ export class InstallReceiver {
   #heldUntilMs = performance.now() + HOLD_MS;
   /** While one job takes the place of another, there is no receipt. */
   #isBeginning = false;
+  #unoccupiedAtMs = performance.now();
 
   /** Deletes a copy whose receipt is missing or damaged. */
   static async open(options: ReceiverOptions): Promise<InstallReceiver> {
@@ -57,7 +63,8 @@ export class InstallReceiver {
     const read = async () => parseCheckedJson(await readFile(file, "utf8"), file) as unknown as Receipt;
     receiver.#receipt = await read().catch(() => undefined);
     if (!receiver.#receipt) await receiver.#discard();
-    else if (!receiver.#receipt.isSpent) receiver.#keepTidy();
+    await receiver.#standby.start();
+    receiver.#keepTidy();
     return receiver;
   }
 
@@ -65,6 +72,7 @@ export class InstallReceiver {
     const { id, dir, secrets, address } = options;
     this.#options = options;
     this.#copyDir = join(dir, "copy");
+    this.#standby = new StandbyKeeper(standbyDiskIn(`${dir}-standby`), options.installer);
     const handlers = { request: (_: string, method: string, payload: Buffer) => this.#answer(method, payload) };
     this.#endpoint = createEndpoint({ ...wireOptionsOf(secrets), ...address, listen: !!address, id, handlers });
   }
@@ -97,6 +105,7 @@ export class InstallReceiver {
     await this.#serially(async () => {
       clearInterval(this.#tidyTimer);
       await this.#staging?.stop();
+      await this.#standby.stop();
     });
   }
 
@@ -112,7 +121,36 @@ export class InstallReceiver {
       this.#holds(jobId) ? this.#staging?.take({ ...cursor, bytes }) : undefined,
     commit: (request) => this.#commit(request),
     discard: ({ jobId }) => (this.#holds(jobId) && this.state.kind === "waiting" ? this.#discard() : undefined),
+    load: (request) => this.#asStandby((standby) => standby.load(request)),
+    "base-piece": (request, bytes) => this.#standby.takePiece(request, bytes),
+    append: (request, bytes) => this.#asStandby((standby) => standby.append(request, bytes)),
+    scrub: (request) => this.#standby.scrub(request),
+    drop: (request) => this.#standby.drop(request),
+    hold: (request) => this.#asStandby((standby) => standby.hold(request)),
+    release: (request) => this.#standby.release(request),
+    seal: (request) => this.#asStandby((standby) => this.#seal(standby, request)),
   };
+
+  /** Not while it serves an empty store, or has a restore. */
+  async #asStandby(work: (standby: StandbyKeeper) => Promise<void>): Promise<void> {
+    const { kind, emptyStore } = this.state;
+    const hasRestore = this.#receipt && this.#receipt.standbyCopy === undefined;
+    if (kind !== "waiting" || emptyStore !== undefined || hasRestore) return;
+    await work(this.#standby);
+    if (!this.#tidyTimer) this.#keepTidy();
+  }
+
+  async #seal(standby: StandbyKeeper, request: Requests["seal"]): Promise<void> {
+    const sealed = this.#receipt ? undefined : await standby.seal(request);
+    if (!sealed) return;
+    await mkdir(this.#options.dir, { recursive: true, mode: 0o700 });
+    await syncPath(dirname(this.#options.dir));
+    await this.#record({
+      job: sealed.job,
+      standbyCopy: sealed.number,
+      staged: { copy: sealed.copy, atMs: Date.now() },
+    });
+  }
 
   /** A request that does not fit the member's state does nothing. The status shows why. */
   async #answer(method: string, payload: Buffer): Promise<Buffer> {
@@ -123,7 +161,7 @@ export class InstallReceiver {
       await this.#tidy();
       await this.#handlers[method as keyof Requests](...decodeMessage<never>(payload));
     });
-    await this.#staging?.settled();
+    await (method === "load" || method === "base-piece" ? this.#standby : this.#staging)?.settled();
     const roomBytes = (await this.#options.installer.freeBytes()) + (await sizeOfFolder(this.#copyDir).catch(() => 0));
     const { headway, wanted, failure } = this.#staging ?? {};
     return encodeMessage({
@@ -133,6 +171,7 @@ export class InstallReceiver {
       headway,
       wanted,
       failure,
+      standby: this.#standby.state,
     } satisfies MemberStatus);
   }
 
@@ -163,9 +202,10 @@ export class InstallReceiver {
   }
 
   async #commit({ jobId, members }: Requests["commit"]): Promise<void> {
-    const { job, staged } = this.#receipt ?? {};
+    const { job, staged, standbyCopy } = this.#receipt ?? {};
     if (job?.id !== jobId || !staged || this.state.kind !== "waiting") return;
-    await this.#options.installer.commit({ job, dir: this.#copyDir, copy: staged.copy, members });
+    const dir = standbyCopy === undefined ? this.#copyDir : this.#standby.dirOf(standbyCopy);
+    await this.#options.installer.commit({ job, dir, copy: staged.copy, members });
   }
 
   async #record(receipt: Receipt): Promise<void> {
@@ -174,31 +214,44 @@ export class InstallReceiver {
   }
 
   async #discard(): Promise<void> {
-    clearInterval(this.#tidyTimer);
     await this.#staging?.stop();
+    const wasStandby = this.#receipt?.standbyCopy !== undefined;
     [this.#staging, this.#receipt] = [undefined, undefined];
     // The receipt goes first, so that it never vouches for half a copy.
     await remove(join(this.#options.dir, RECEIPT_FILE));
     await remove(this.#options.dir);
+    if (wasStandby) await this.#standby.remove();
   }
 
   /** A restore that was given up must not keep its room, or be committed after a later loss. */
   async #tidy(): Promise<void> {
     const [receipt, { kind, emptyStore }] = [this.#receipt, this.state];
-    if (!receipt) return;
+    if (kind !== "occupied") this.#unoccupiedAtMs = performance.now();
+    const isOccupiedForGood = performance.now() - this.#unoccupiedAtMs > OCCUPIED_MS;
+    await (kind === "installed" || isOccupiedForGood ? this.#standby.remove() : this.#standby.tick());
+    if (
+      !receipt ||
+      (kind === "occupied" && receipt.standbyCopy !== undefined && !receipt.isSpent && !isOccupiedForGood)
+    )
+      return;
     const hasStartedEmpty = emptyStore !== undefined && !receipt.wasServing;
     if (hasStartedEmpty || kind === (receipt.isSpent ? "waiting" : "occupied")) return this.#discard();
     if (kind !== "installed" || receipt.isSpent) return;
     await remove(this.#copyDir);
     await this.#record({ ...receipt, isSpent: true });
-    clearInterval(this.#tidyTimer);
   }
 
+  /** For as long as there is a copy. */
   #keepTidy(): void {
-    // After a failure, the next turn or the next start tries again.
-    const tidy = () => this.#serially(() => this.#tidy()).catch(() => undefined);
+    const hasCopy = () => (this.#receipt && !this.#receipt.isSpent) || !this.#standby.isEmpty;
+    const tidy = async (): Promise<void> => {
+      await this.#tidy();
+      if (!hasCopy()) this.#keepTidy();
+    };
     clearInterval(this.#tidyTimer);
-    this.#tidyTimer = setInterval(tidy, TIDY_EVERY_MS).unref();
+    // After a failure, the next turn or the next start tries again.
+    const turn = () => this.#serially(tidy).catch(() => undefined);
+    this.#tidyTimer = hasCopy() ? setInterval(turn, TIDY_EVERY_MS).unref() : undefined;
   }
 }
 

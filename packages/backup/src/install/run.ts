@@ -98,7 +98,7 @@ async function review(links: readonly Link[], job: InstallJob, survey: InstallSu
 const discard = (links: readonly Link[], job: InstallJob) =>
   Promise.allSettled(links.map((link) => link.call("discard", { jobId: job.id })));
 
-async function commit(links: readonly Link[], job: InstallJob): Promise<void> {
+export async function commit(links: readonly Link[], job: InstallJob): Promise<void> {
   const order = (link: Link) =>
     link.call("commit", { jobId: job.id, members: inShard(links, link.shard).map(({ id }) => id) });
   await allEnded(links.filter((link) => awaitsCommit(link, job)).map(order));

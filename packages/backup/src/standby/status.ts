@@ -1,7 +1,7 @@
 /** What the agent says of a standby, and of its promotion. */
-import type { PromotionKind } from "../format/promotions.ts";
+import type { PromotionKind } from "../format/records.ts";
 
-/** The agent serves this at `/standby`, and `backups standby --json` prints it. */
+/** The agent serves this at `/standby`. */
 export interface StandbyStatus {
   readonly system: string;
   readonly url: string;

@@ -1,5 +1,5 @@
 /** What the agent says of a store that a standby has replaced, or that began as one. */
-import type { PromotionKind } from "../format/promotions.ts";
+import type { PromotionKind } from "../format/records.ts";
 
 /** `AgentStatus.succession`. Absent for a store that has never met a promotion. */
 export interface SuccessionStatus {
@@ -9,6 +9,8 @@ export interface SuccessionStatus {
   readonly successor?: Successor | undefined;
   /** Whether the store that it has replaced still writes its archive, and has not said that it is closed. */
   readonly isParentServing: boolean;
+  /** Whether it can't write to that store's archive, which would have it close itself. */
+  readonly isParentUntold?: boolean | undefined;
   /** Sentences for the operator, about all of this. */
   readonly notes: readonly string[];
 }

@@ -1,0 +1,81 @@
+/** The agent's variables STANDBY_URL, STANDBY_STORE and STANDBY_KEY. */
+import type { HealthServer, Logger } from "@coracle/pod";
+import type { Heritage } from "../agent/steps.ts";
+import { storeOf } from "../destination/locate.ts";
+import type { Destination } from "../destination/types.ts";
+import { parseIdentities } from "../encryption.ts";
+import { BackupError } from "../errors.ts";
+import { locationOf } from "../location.ts";
+import type { ArchiveOptions } from "../recovery/fetch.ts";
+import type { BackupSystem } from "../source.ts";
+import { registerStandbyMetrics } from "../standby/metrics.ts";
+import { promote, type StandbyOptions, startStandby } from "../standby/standby.ts";
+import type { PromoteResult } from "../standby/status.ts";
+import { destinationOf } from "./inputs.ts";
+
+async function standbyOptionsOf(system: BackupSystem, env: NodeJS.ProcessEnv): Promise<StandbyOptions | undefined> {
+  const { STANDBY_URL: url, STANDBY_STORE: store, STANDBY_KEY: key } = env;
+  if (!url?.trim()) return undefined;
+  if (env.START_FROM_URL)
+    throw new BackupError("bad-setting", "Set either STANDBY_URL or START_FROM_URL, but not both.");
+  const identities = key?.trim() ? await parseIdentities(key, "STANDBY_KEY") : [];
+  const destination = await destinationOf(system.name, env, url.trim());
+  return {
+    destination,
+    identities,
+    store: storeOf(destination, store?.trim() || undefined),
+    location: locationOf(system, env),
+  };
+}
+
+interface AgentPod {
+  readonly logger: Logger;
+  readonly health: Pick<HealthServer, "hold" | "metrics" | "serveJson">;
+  /** The agent's own. */
+  readonly destination: Destination;
+}
+
+/** Resolves once the members have data of their own. A standby's agent keeps no state, so a signal may just end it. */
+export async function followUntilPromoted(
+  system: BackupSystem,
+  env: NodeJS.ProcessEnv,
+  { logger, health, destination }: AgentPod,
+): Promise<Heritage | undefined> {
+  const options = await standbyOptionsOf(system, env);
+  if (!options) return undefined;
+  const standby = await startStandby(system, { ...options, log: (line) => logger.info(line) });
+  health.serveJson("/standby", standby.status);
+  const removeMetrics = await registerStandbyMetrics(health.metrics, standby.status);
+  // As a container's first process, it would ignore the signal.
+  const exit = (): never => process.exit(0);
+  process.once("SIGTERM", exit);
+  health.hold(undefined);
+  const heritage = await standby.promoted;
+  process.off("SIGTERM", exit);
+  removeMetrics();
+  logger.info("the members have data of their own, so they follow no archive");
+  if (options.destination.url !== destination.url) return { ...heritage, parentDestination: options.destination };
+  options.destination[Symbol.dispose]();
+  return heritage;
+}
+
+type PromoteCall = Pick<ArchiveOptions, "destination" | "log" | "signal" | "scratch" | "location"> & {
+  readonly dryRun?: boolean;
+  readonly planned?: boolean;
+  readonly rehearsal?: boolean;
+  readonly force?: boolean;
+};
+
+export async function promoteFromEnv(
+  system: BackupSystem,
+  call: PromoteCall,
+  env: NodeJS.ProcessEnv,
+): Promise<PromoteResult> {
+  const { destination: recordIn, log, signal, scratch, location, planned, rehearsal } = call;
+  if (planned && rehearsal) throw new BackupError("bad-setting", "A promotion is either --planned or a --rehearsal.");
+  const options = await standbyOptionsOf(system, env);
+  using _source = options?.destination;
+  const kind = planned ? "planned" : rehearsal ? "rehearsal" : "failover";
+  const wish = { kind, isForced: call.force, isDryRun: call.dryRun } as const;
+  return await promote(system, { ...options, ...wish, recordIn, log, signal, scratch, location });
+}

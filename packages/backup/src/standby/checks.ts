@@ -1,0 +1,143 @@
+/** What must hold before a standby is promoted, and how much it then has. Pure. */
+import { onPresentClock } from "../catalogue/coverage.ts";
+import type { Catalogue } from "../catalogue/types.ts";
+import { BackupError, MemberError } from "../errors.ts";
+import type { Claim, Cut, Outcome } from "../format/promotions.ts";
+import type { PromotionKind } from "../format/records.ts";
+import { inShard, shardsOf } from "../install/decide.ts";
+import type { Member } from "../install/links.ts";
+import { formatLocation, isElsewhere, type Location } from "../location.ts";
+import { lineStatusOf, outcomeOf } from "../succession/decide.ts";
+import { formatTime } from "../units.ts";
+import { areInStep, copiesOf, copyOf, whyUnable } from "./copies.ts";
+import { EMPTY_SHARD, newestTip, shardsOfSource, silenceLimitMs } from "./next-step.ts";
+import type { Overview } from "./source-reader.ts";
+
+/** Shards are archived apart, so one may wait this long for another to take its slots. */
+const MAX_SHORTFALL_MS = 10_000;
+
+export interface Wish {
+  readonly kind: PromotionKind;
+  readonly isForced: boolean;
+}
+
+export const refusal = (reason: string): BackupError => new BackupError("refused", `${reason} Nothing was promoted.`);
+
+/** Throws a `MemberError` if waiting may help. */
+export function checkMembers(members: readonly Member[]): void {
+  for (const member of members) {
+    const { kind, standby } = member.status;
+    const unable = whyUnable(member);
+    if (unable !== undefined) throw kind === "waiting" ? refusal(unable) : new MemberError(unable.slice(0, -1));
+    if (standby?.isClosed)
+      throw new MemberError(`${member.id} opens its copy${standby.failure ? `: ${standby.failure}` : ""}`);
+  }
+}
+
+export interface Situation {
+  /** That of an earlier command here, which has not got as far as sealing. */
+  readonly claim: Claim | undefined;
+  /** Set if the source has closed for that. */
+  readonly closed: Outcome | undefined;
+  /** Who has the right to serve, and gets it back if the promotion fails. */
+  readonly holder: Pick<Claim, "store" | "location">;
+  readonly warnings: readonly string[];
+}
+
+/** `store` is the id that the promoted store will have, if that is known. */
+export function checkSource(
+  { source, catalogues, promotions }: Overview,
+  { kind, isForced }: Wish,
+  here: { readonly location: Location; readonly store: string | undefined },
+): Situation {
+  const { lastClaim, isReplaced } = lineStatusOf(catalogues, promotions.claim, source.store);
+  const owner = catalogues.find(({ store }) => store === source.store)?.owners.at(-1);
+  const holder = { store: source.store, location: owner?.location ?? {} };
+  if (kind === "rehearsal") return { claim: undefined, closed: undefined, holder, warnings: [] };
+  const isOwn =
+    isReplaced &&
+    lastClaim?.job &&
+    !isElsewhere(lastClaim.location, here.location) &&
+    (here.store ?? lastClaim.store) === lastClaim.store;
+  const rival = isReplaced && !isOwn ? lastClaim : undefined;
+  if (source.fork && (!isForced || kind === "planned")) throw refusal(source.fork);
+  if (rival && (!isForced || kind === "planned"))
+    throw refusal(
+      `Store ${rival.store} in ${formatLocation(rival.location)} has claimed the source's place at ${formatTime(rival.atMs)}. ` +
+        "This standby follows it once it has a base backup. If it is lost, add --force, which closes it if it returns.",
+    );
+  const cannotClose = "The source's backup agent is older than 0.4.0, and can't close it";
+  if (kind === "planned" && !owner?.canClose)
+    throw refusal(`${cannotClose}. Upgrade it, or stop the source in order and promote without --planned.`);
+  const claim = isOwn ? lastClaim : undefined;
+  return {
+    claim,
+    closed: outcomeOf(promotions.closed, claim, [source.store]),
+    holder: rival ?? holder,
+    warnings: owner?.canClose ? [] : [`${cannotClose}. See to it that it does not return.`],
+  };
+}
+
+/**
+ * For how much longer the source counts as alive. The members know since when nothing has arrived, so the two clusters'
+ * clocks need not agree.
+ */
+export function aliveForMs(catalogue: Catalogue, members: readonly Member[]): number {
+  const tip = newestTip(catalogue);
+  const current = copiesOf(members, catalogue.store).filter(({ untilMs }) => untilMs >= tip.untilMs);
+  return silenceLimitMs(tip) - Math.max(0, ...current.map(({ stillMs }) => stillMs));
+}
+
+const tipsOf = (catalogue: Catalogue, shard: number) =>
+  onPresentClock(catalogue).branches.flatMap((branch) =>
+    branch.shard === shard ? { ...branch.tip, timeline: branch.timeline } : [],
+  );
+
+/** What the members have. Throws unless that is the same within each shard, and of one store. */
+export function cutOf(members: readonly Member[], catalogue: Catalogue | undefined): Cut {
+  const [first, ...others] = copiesOf(members);
+  const odd = shardsOf(members).find((shard) => !areInStep(inShard(members, shard)));
+  if (!first || odd !== undefined || others.some(({ store }) => store !== first.store)) {
+    const describe = (member: Member) => {
+      const copy = copyOf(member);
+      return `${member.id} has ${copy ? `store ${copy.store} up to entry ${copy.position.index}` : "no copy"}`;
+    };
+    const listed = odd === undefined ? members : inShard(members, odd);
+    throw refusal(
+      `The members' copies differ, and the archive can't make them equal: ${listed.map(describe).join(", ")}.`,
+    );
+  }
+  const shards = shardsOf(members).flatMap((shard) => {
+    const copies = copiesOf(inShard(members, shard));
+    const [{ timeline, position } = first] = copies;
+    const tip =
+      catalogue &&
+      tipsOf(catalogue, shard).findLast((each) => each.timeline === timeline && each.position.index === position.index);
+    const untilMs = Math.max(...copies.map((copy) => copy.untilMs));
+    return timeline === EMPTY_SHARD ? [] : { shard, timeline, position, untilMs, writtenMs: tip?.writtenMs ?? 0 };
+  });
+  return { store: first.store, shards };
+}
+
+/** The shards of `wanted` of which the cut has less. */
+export const shortOf = (cut: Cut, wanted: Cut["shards"]): number[] =>
+  wanted.flatMap(({ shard, timeline, position }) => {
+    const end = cut.shards.find((each) => each.shard === shard);
+    return end?.timeline === timeline && end.position.index >= position.index ? [] : shard;
+  });
+
+/** What the archive has beyond the cut, as sentences. */
+export function shortfallsOf(cut: Cut, catalogue: Catalogue): string[] {
+  return shardsOfSource(catalogue).flatMap((shard) => {
+    const [end, tip] = [cut.shards.find((each) => each.shard === shard), tipsOf(catalogue, shard).at(-1)];
+    if (!end) return `The standby lacks the source's shard ${shard}.`;
+    if (!tip || tip.writtenMs - end.untilMs <= MAX_SHORTFALL_MS) return [];
+    return `Shard ${shard} ends at ${formatTime(end.untilMs)}, but the archive has writes until ${formatTime(tip.writtenMs)}.`;
+  });
+}
+
+/** Of the shards that the source still had. A removed one has nothing that the others lack. */
+export function completeAtMsOf({ shards }: Cut, catalogue: Catalogue | undefined): number {
+  const present = shards.filter(({ shard }) => !catalogue || shardsOfSource(catalogue).includes(shard));
+  return Math.min(...(present.length > 0 ? present : shards).map(({ untilMs }) => untilMs));
+}

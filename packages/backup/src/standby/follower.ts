@@ -1,0 +1,201 @@
+/** The agent of a standby, until its members have data of their own. It only reads the archive, and keeps no state. */
+import { messageOf } from "@coracle/base";
+import { sleep, within } from "../agent/runtime.ts";
+import { createStopper, type Heritage } from "../agent/steps.ts";
+import { isBackupError } from "../errors.ts";
+import { inShard, shardsOf } from "../install/decide.ts";
+import { allEnded, type Link } from "../install/links.ts";
+import { MINUTE_MS } from "../units.ts";
+import { cachedArchive } from "./archive-cache.ts";
+import type { Source } from "./choose-source.ts";
+import type { StandbyContext } from "./context.ts";
+import { areInStep, copiesOf, copyOf, outvoted } from "./copies.ts";
+import { Feeder, type Problem } from "./feeder.ts";
+import { isUnsealed, releaseAll } from "./hold.ts";
+import { Members } from "./members.ts";
+import { newestTip } from "./next-step.ts";
+import { statusOf, type View } from "./report.ts";
+import { SourceReader } from "./source-reader.ts";
+import type { StandbyStatus } from "./status.ts";
+
+const POLL_MS = 500;
+/** Each look costs two requests, so there are fewer once the source has been idle for a minute. */
+const IDLE_POLL_MS = 2000;
+const OVERVIEW_EVERY_MS = 15_000;
+const SURVEY_EVERY_MS = 5000;
+/** A member that takes longer to answer is left out of a round. */
+const STATUS_WAIT_MS = 1000;
+/** Longer than an idle source is silent. */
+const LATE_OBJECT_MS = MINUTE_MS;
+const SCRUB_EVERY_MS = 60 * MINUTE_MS;
+/** A promotion that is silent for so long has been given up. */
+const ABANDONED_MS = MINUTE_MS;
+const ASK_TIMEOUT_MS = 10_000;
+
+export class Follower {
+  /** Resolves once the members have data of their own. Undefined if it was stopped before. */
+  readonly ended: Promise<Pick<Heritage, "promoted"> | undefined>;
+  readonly #context: StandbyContext;
+  readonly #stopper = createStopper();
+  readonly #members: Members;
+  readonly #feeder: Feeder;
+  readonly #reader: SourceReader;
+  #source: (Source & { readonly atMs: number }) | undefined;
+  #archive: View["archive"];
+  #archiveProblem: Problem | undefined;
+  #surveyProblem: string | undefined;
+  #result: Pick<Heritage, "promoted"> | undefined;
+  #logged: readonly string[] = [];
+
+  constructor(context: Omit<StandbyContext, "signal">) {
+    const destination = cachedArchive(context.destination, context.runtime);
+    this.#context = { ...context, destination, signal: this.#stopper.signal };
+    this.#members = new Members(this.#context);
+    this.#feeder = new Feeder(this.#context, this.#members, { waitMs: LATE_OBJECT_MS });
+    this.#reader = new SourceReader(this.#context);
+    this.ended = this.#run();
+  }
+
+  status(): StandbyStatus {
+    const { system, destination, runtime } = this.#context;
+    const { links, missing, survey } = this.#members;
+    const status = statusOf({
+      ...{ system: system.name, url: destination.url, nowMs: runtime.wallMs(), survey },
+      members: this.#result ? [] : links,
+      missing: this.#surveyProblem === undefined ? missing : [this.#surveyProblem],
+      source: this.#source,
+      archive: this.#archive,
+      archiveProblem: this.#archiveProblem,
+      problems: this.#feeder.problems,
+      loadBytes: this.#feeder.loadBytes,
+    });
+    return this.#result
+      ? { ...status, state: "ended", problems: [], isSourceIdle: false, isSourceSilent: false }
+      : status;
+  }
+
+  async stop(): Promise<void> {
+    this.#stopper.abort();
+    await this.ended;
+  }
+
+  async #run(): Follower["ended"] {
+    await using _members = this.#members;
+    const repeat = async (step: () => Promise<number>): Promise<void> => {
+      while (!this.#stopper.signal.aborted) await sleep(this.#context, await step().catch(() => POLL_MS));
+    };
+    let surveyedAtMs = 0;
+    const watchMembers = async (): Promise<number> => {
+      const nowMs = this.#context.runtime.wallMs();
+      const isSettled = this.#members.missing.length === 0 && this.#members.links.every(isWaiting);
+      if (isSettled && Math.abs(nowMs - surveyedAtMs) < SURVEY_EVERY_MS) return POLL_MS;
+      surveyedAtMs = nowMs;
+      await this.#survey();
+      return POLL_MS;
+    };
+    await Promise.all([repeat(watchMembers), repeat(() => this.#round())]);
+    await this.#feeder.settled();
+    return this.#result;
+  }
+
+  async #survey(): Promise<void> {
+    const { firstLoad } = this.#context.system;
+    const ask = <T>(call: (signal: AbortSignal) => Promise<T>) => within(this.#context, ASK_TIMEOUT_MS, call);
+    const find = () => this.#members.find({ isPartial: true }).then(() => undefined, messageOf);
+    this.#surveyProblem = await find();
+    const { links, missing } = this.#members;
+    const hasCommitted = (shard: number) => inShard(links, shard).some(({ status }) => status.kind === "installed");
+    // The command may have been killed just before this step.
+    if (missing.length === 0 && links.length > 0 && shardsOf(links).every(hasCommitted))
+      await ask(async (signal) => firstLoad.onInstalled?.(signal));
+    if (await ask((signal) => firstLoad.isAwaited(signal))) return;
+    // Only the members know of a promotion that could not write its records.
+    const promotedJob = () => this.#members.links.find(({ status }) => status.job?.promotion)?.status.job;
+    if (!promotedJob())
+      await find().then(() => Promise.allSettled(this.#members.links.map((link) => link.call("status", {}))));
+    const job = promotedJob();
+    if (!job && this.#members.links.some(({ status }) => status.kind === "starting")) return;
+    this.#result = { promoted: job?.promotion && { store: job.store, facts: job.promotion } };
+    this.#stopper.abort();
+  }
+
+  /** Resolves with the pause before the next. */
+  async #round(): Promise<number> {
+    const { runtime } = this.#context;
+    const startedAtMs = runtime.wallMs();
+    const statuses = this.#feeder.idleLinks.map((link) => this.#feeder.occupy([link], () => link.call("status", {})));
+    await within(this.#context, STATUS_WAIT_MS, () => Promise.all(statuses)).catch(() => undefined);
+    await this.#tendCopies();
+    const catalogue = await this.#read();
+    if (catalogue && this.#source) this.#feeder.feed(catalogue, this.#source);
+    this.#logNews();
+    const tip = catalogue && newestTip(catalogue);
+    const isIdle = !tip || startedAtMs - tip.writtenMs > MINUTE_MS;
+    const isReady = copiesOf(this.#members.links).length === this.#members.links.length;
+    return Math.max(
+      0,
+      (isIdle && isReady && this.#source ? IDLE_POLL_MS : POLL_MS) - Math.abs(runtime.wallMs() - startedAtMs),
+    );
+  }
+
+  async #read() {
+    const { runtime } = this.#context;
+    const { links, missing } = this.#members;
+    // What the members have decides which store is followed, so those that may have a copy are heard first.
+    const isHeard =
+      copiesOf(links).length > 0 || (missing.length === 0 && !links.some(({ status }) => status.standby?.isClosed));
+    const isDue =
+      !this.#source || this.#archiveProblem || Math.abs(runtime.wallMs() - this.#source.atMs) >= OVERVIEW_EVERY_MS;
+    try {
+      if (isDue && isHeard) this.#source = { ...(await this.#reader.overview(links)).source, atMs: runtime.wallMs() };
+      if (!this.#source) return undefined;
+      const catalogue = await this.#reader.catalogue(this.#source);
+      [this.#archive, this.#archiveProblem] = [{ catalogue, atMs: runtime.wallMs() }, undefined];
+      return catalogue;
+    } catch (error) {
+      this.#archiveProblem = {
+        text: messageOf(error),
+        isLasting: isBackupError(error, "refused") || isBackupError(error, "denied"),
+      };
+      return undefined;
+    }
+  }
+
+  /** Scrubs and compares the copies, and ends a promotion that has been given up. */
+  async #tendCopies(): Promise<void> {
+    const { runtime, log } = this.#context;
+    const [{ links, missing }, idle] = [this.#members, this.#feeder.idleLinks];
+    const tasks: Promise<void>[] = [];
+    const callAll = (some: readonly Link[], call: (link: Link) => Promise<void>) =>
+      tasks.push(this.#feeder.occupy(some, () => allEnded(some.map(call))));
+    const holds = links.flatMap(({ status }) => status.standby?.hold ?? []);
+    if (holds.length > 0) {
+      const isAbandoned = holds.every(({ idleMs }) => idleMs > ABANDONED_MS) && links.every(isUnsealed);
+      if (isAbandoned && missing.length === 0 && idle.length === links.length)
+        await this.#feeder.occupy(links, () => releaseAll(links, runtime.newId()));
+      return;
+    }
+    for (const shard of shardsOf(links)) {
+      const group = inShard(links, shard);
+      if (!group.every((link) => idle.includes(link))) continue;
+      const [copies, odd] = [copiesOf(group), outvoted(group)];
+      const ageMs = runtime.wallMs() - Math.min(...copies.map(({ scrubbedAtMs }) => scrubbedAtMs));
+      // If they never get into step, each is still checked by itself.
+      const isDue =
+        ageMs >= (areInStep(group) ? 1 : 2) * SCRUB_EVERY_MS && !copies.some(({ isScrubbing }) => isScrubbing);
+      const orderOf = (link: Link) => ({ copy: copyOf(link)?.number ?? 0, index: copyOf(link)?.position.index ?? 0 });
+      for (const { id } of odd) log(`${id}: its copy differs from the others, and is loaded again`);
+      if (odd.length > 0) callAll(odd, (link) => link.call("drop", orderOf(link)));
+      else if (isDue) callAll(group, (link) => link.call("scrub", orderOf(link)));
+    }
+    await within(this.#context, STATUS_WAIT_MS, () => Promise.all(tasks)).catch(() => undefined);
+  }
+
+  #logNews(): void {
+    const { problems } = this.status();
+    for (const problem of problems) if (!this.#logged.includes(problem)) this.#context.log(problem);
+    this.#logged = problems;
+  }
+}
+
+const isWaiting = ({ status }: Link): boolean => status.kind === "waiting";

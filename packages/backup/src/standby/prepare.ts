@@ -1,0 +1,325 @@
+/**
+ * The part of a promotion that can be called off: it checks that the source is gone, claims its place, and gives the members
+ * the rest of the archive. What could make it fail is tried before the claim, since that closes the source.
+ */
+import { messageOf } from "@coracle/base";
+import { sleep, within } from "../agent/runtime.ts";
+import { newestMoment } from "../catalogue/coverage.ts";
+import type { Catalogue } from "../catalogue/types.ts";
+import { BackupError, isBackupError, MemberError } from "../errors.ts";
+import type { Claim, Cut, Outcome, PromotionFacts } from "../format/promotions.ts";
+import type { PromotionKind } from "../format/records.ts";
+import type { Seal } from "../install/standby-protocol.ts";
+import { afterAll, lastClaimOf, outcomeOf } from "../succession/decide.ts";
+import { recordsOf } from "../succession/records.ts";
+import { formatTime } from "../units.ts";
+import {
+  aliveForMs,
+  checkMembers,
+  checkSource,
+  completeAtMsOf,
+  cutOf,
+  refusal,
+  type Situation,
+  shortfallsOf,
+  shortOf,
+  type Wish,
+} from "./checks.ts";
+import type { StandbyContext } from "./context.ts";
+import { copiesOf, factsOf } from "./copies.ts";
+import { checkHeld, drain, OvertakenError } from "./drain.ts";
+import { holdAll, releaseAll } from "./hold.ts";
+import type { Members } from "./members.ts";
+import { newestTip, shardsOfSource } from "./next-step.ts";
+import { type Overview, SourceReader } from "./source-reader.ts";
+
+const POLL_MS = 250;
+/** A forced promotion waits no longer for a bucket. */
+const FORCED_TIMEOUT_MS = 8000;
+const ARCHIVE_TIMEOUT_MS = 60_000;
+/** The source looks for claims every five seconds, and may be in a failover. */
+const CLOSE_TIMEOUT_MS = 60_000;
+
+export interface Forecast {
+  readonly parent: string;
+  readonly completeAtMs: number;
+  /** For how much longer the source counts as alive. */
+  readonly aliveForMs: number;
+}
+
+export class Preparation {
+  readonly warnings = new Set<string>();
+  readonly #context: StandbyContext;
+  readonly #members: Members;
+  readonly #wish: Wish;
+  readonly #reader: SourceReader;
+  readonly #token: string;
+  #isHolding = false;
+  /** Set from just before the claim is written. */
+  #claimed: { readonly claim: Claim; readonly holder: Situation["holder"] | undefined } | undefined;
+
+  constructor(context: StandbyContext, members: Members, wish: Wish, token: string) {
+    this.#context = context;
+    this.#members = members;
+    this.#wish = wish;
+    this.#reader = new SourceReader(context);
+    this.#token = token;
+  }
+
+  /** Changes nothing. */
+  async forecast(): Promise<Forecast> {
+    const { links } = this.#members;
+    const { overview, catalogue, situation } = await this.#look();
+    if (!overview || !catalogue) {
+      const cut = this.#review(undefined);
+      return { parent: cut.store, completeAtMs: completeAtMsOf(cut, undefined), aliveForMs: 0 };
+    }
+    const { store } = overview.source;
+    const review = this.#members.survey?.reviewStandby?.(factsOf(links, store));
+    if (copiesOf(links, store).length < links.length)
+      this.warnings.add("Not every member has a copy, so the promotion would first load a base backup.");
+    else if (review && "unsuited" in review)
+      this.warnings.add(`As the copies are now, it would fail: ${review.unsuited}.`);
+    const completeAtMs = oldestEnd(catalogue);
+    return { parent: store, completeAtMs, aliveForMs: situation?.closed ? 0 : aliveForMs(catalogue, links) };
+  }
+
+  /** Leaves the members held, durable and in step. It can be repeated after a `MemberError`. */
+  async run(): Promise<Seal> {
+    const { runtime } = this.#context;
+    const { overview, catalogue: first, situation } = await this.#look();
+    let kind: PromotionKind = situation?.closed ? "planned" : this.#wish.kind;
+    if (overview && first && kind === "failover" && !this.#wish.isForced && (await this.#isAlive(overview, first))) {
+      if (!situation?.claim) throw this.#alive();
+      kind = "planned";
+    }
+    this.#isHolding = true;
+    await holdAll(this.#members.links, this.#token);
+    if (this.#members.links.some(({ status }) => status.standby?.seal))
+      throw new MemberError("another command has sealed a copy");
+    let catalogue = await this.#drain(overview);
+    const { store: parent } = this.#review(catalogue);
+    const line = overview?.source.line ?? copiesOf(this.#members.links)[0]?.line ?? [parent];
+    const claim = kind === "rehearsal" ? undefined : await this.#claim(overview, situation, line);
+    const closed = kind === "planned" && claim ? await this.#untilClosed(claim, parent) : undefined;
+    if (claim && catalogue) catalogue = await this.#drainUpTo(overview, closed);
+    await checkHeld(this.#members, this.#token);
+    await holdAll(this.#members.links, this.#token);
+    const cut = this.#review(catalogue);
+    if (closed && shortOf(cut, closed.shards).length > 0)
+      throw new MemberError("a member has lost the end of its copy");
+    const promotion: PromotionFacts = { kind, claim, cut, atMs: runtime.wallMs() };
+    if (claim) await this.#announce(claim, promotion);
+    const id = claim?.job ?? this.#newJobId();
+    const source = { store: cut.store, timeMs: completeAtMsOf(cut, catalogue) };
+    const job = { id, store: this.#members.survey?.store ?? id, source, bases: [], promotion };
+    return { job, shards: factsOf(this.#members.links, cut.store) };
+  }
+
+  /** For a promotion that has sealed copies: throws if the source has been opened again since. */
+  async checkStillClaimed(claim: Claim): Promise<void> {
+    const promotions = await this.#ask(() => this.#reader.records.load()).catch(() => undefined);
+    const last = promotions && lastClaimOf(promotions.claim, claim.line);
+    if (!promotions || !last || last.store === claim.store || last.atMs < claim.atMs) return;
+    if (!this.#wish.isForced)
+      throw refusal(
+        `Store ${last.store} has claimed this one's place at ${formatTime(last.atMs)}, and the copies here can follow it no more. ` +
+          "Delete this standby, and create it again. With --force, it closes that store instead, whose later writes it lacks.",
+      );
+    const { runtime } = this.#context;
+    const record = {
+      ...claim,
+      job: undefined,
+      id: runtime.newId(),
+      atMs: afterAll(promotions.claim, runtime.wallMs()),
+    };
+    await this.#reader.records.write({ kind: "claim", record });
+  }
+
+  /** Lets the members follow again, and the source serve. Resolves with a sentence if there is anything to say. */
+  async callOff(cause: unknown): Promise<string | undefined> {
+    const { runtime, system, signal } = this.#context;
+    if (cause instanceof OvertakenError || !this.#isHolding) return undefined;
+    const { links, missing } = this.#members;
+    const isFree = missing.length === 0 && !signal.aborted && (await releaseAll(links, this.#token).catch(() => false));
+    const { claim, holder } = this.#claimed ?? {};
+    if (!claim) return undefined;
+    const handBack = async (to: Situation["holder"]): Promise<boolean> => {
+      const { claim: claims } = await this.#reader.records.load();
+      if (lastClaimOf(claims, claim.line)?.id !== claim.id) return false;
+      const name = { atMs: afterAll(claims, runtime.wallMs()), id: runtime.newId() };
+      await this.#reader.records.write({
+        kind: "claim",
+        record: { ...name, store: to.store, location: to.location, line: claim.line },
+      });
+      return true;
+    };
+    if (isFree && holder && (await this.#ask(() => handBack(holder)).catch(() => false)))
+      return "The claim was withdrawn, so the source opens again if it has closed.";
+    return `The source may be closed. Run this command again, or open the source with coracle promote ${system.name} in its own cluster.`;
+  }
+
+  async #look(): Promise<{ overview?: Overview; catalogue?: Catalogue | undefined; situation?: Situation }> {
+    const { links, survey } = this.#members;
+    checkMembers(links);
+    const overview = await this.#unlessAway("read", () => this.#reader.overview(links));
+    if (!overview) return {};
+    const situation = checkSource(overview, this.#wish, { location: this.#context.location, store: survey?.store });
+    for (const warning of situation.warnings) this.warnings.add(warning);
+    return { overview, situation, catalogue: overview.catalogues.find(({ store }) => store === overview.source.store) };
+  }
+
+  /** Watches the archive until it grows, or the source is overdue. */
+  async #isAlive({ source }: Overview, first: Catalogue): Promise<boolean> {
+    const { runtime, log, signal } = this.#context;
+    const leftMs = aliveForMs(first, this.#members.links);
+    if (leftMs > 0) log(`waiting up to ${Math.ceil(leftMs / 1000)} s for a sign of life from the source`);
+    for (const endMs = runtime.wallMs() + leftMs; runtime.wallMs() < endMs; ) {
+      await sleep(this.#context, Math.min(2 * POLL_MS, endMs - runtime.wallMs()));
+      signal.throwIfAborted();
+      const catalogue = await this.#unlessAway("read", () => this.#reader.catalogue(source));
+      if (catalogue && newestTip(catalogue).untilMs !== newestTip(first).untilMs) return true;
+    }
+    return false;
+  }
+
+  #alive(): BackupError {
+    return refusal(
+      "The source is alive: it has just written to its archive. To move here without a loss, add --planned. " +
+        "To try the standby beside it, add --rehearsal. --force takes over at once, and loses its last writes.",
+    );
+  }
+
+  /** Undefined if it is forced to go on without the archive. */
+  async #drain(overview: Overview | undefined): Promise<Catalogue | undefined> {
+    if (!overview) return undefined;
+    const { source } = overview;
+    const read = () => this.#ask(() => this.#reader.catalogue(source));
+    const order = { token: this.#token, source, read };
+    const drained = await drain(this.#context, this.#members, order).catch((error: unknown) =>
+      this.#away("read", error),
+    );
+    for (const problem of drained?.problems ?? []) this.#objectTo(problem);
+    return drained?.catalogue;
+  }
+
+  /** A replicated bucket may have the source's record before its last segments. */
+  async #drainUpTo(overview: Overview | undefined, closed: Outcome | undefined): Promise<Catalogue | undefined> {
+    const { runtime } = this.#context;
+    for (const endMs = runtime.wallMs() + CLOSE_TIMEOUT_MS; ; await sleep(this.#context, POLL_MS)) {
+      const catalogue = await this.#drain(overview);
+      const short = closed ? shortOf(cutOf(this.#members.links, catalogue), closed.shards) : [];
+      if (short.length === 0) return catalogue;
+      if (runtime.wallMs() >= endMs)
+        throw refusal(`The last writes of the source's shard ${short.join(", ")} have not arrived.`);
+    }
+  }
+
+  #review(catalogue: Catalogue | undefined): Cut {
+    const { links, survey } = this.#members;
+    const cut = cutOf(links, catalogue);
+    for (const shortfall of catalogue ? shortfallsOf(cut, catalogue) : []) this.#objectTo(shortfall);
+    const review = survey?.reviewStandby?.(factsOf(links, cut.store));
+    if (review && "unsuited" in review) throw refusal(`The copies make no store: ${review.unsuited}.`);
+    return cut;
+  }
+
+  #objectTo(problem: string): void {
+    if (this.#wish.kind === "planned") throw refusal(problem);
+    if (!this.#wish.isForced) throw refusal(`${problem} To promote what the members have, add --force.`);
+    this.warnings.add(problem);
+  }
+
+  async #claim(
+    overview: Overview | undefined,
+    situation: Situation | undefined,
+    parents: readonly string[],
+  ): Promise<Claim> {
+    const { runtime, location } = this.#context;
+    const job = this.#newJobId();
+    const store = this.#members.survey?.store ?? job;
+    const atMs = afterAll(overview?.promotions.claim ?? [], runtime.wallMs());
+    const claim = situation?.claim ??
+      this.#claimed?.claim ?? { atMs, id: runtime.newId(), store, location, line: [store, ...parents], job };
+    const before = this.#claimed;
+    this.#claimed = { claim, holder: before?.holder ?? situation?.holder };
+    if (overview && !situation?.claim)
+      await this.#unlessAway("written", () => this.#reader.records.write({ kind: "claim", record: claim })).catch(
+        (error: unknown) => {
+          // After a timeout, it may still arrive.
+          if (isBackupError((error as Error).cause, "denied")) this.#claimed = before;
+          throw error;
+        },
+      );
+    return claim;
+  }
+
+  async #untilClosed(claim: Claim, parent: string): Promise<Outcome> {
+    const { runtime, log } = this.#context;
+    log("waiting for the source to close");
+    for (
+      const endMs = runtime.wallMs() + CLOSE_TIMEOUT_MS;
+      runtime.wallMs() < endMs;
+      await sleep(this.#context, POLL_MS)
+    ) {
+      await checkHeld(this.#members, this.#token);
+      await holdAll(this.#members.links, this.#token);
+      const promotions = await this.#ask(() => this.#reader.records.load());
+      this.#checkIsLast(promotions.claim, claim);
+      const closed = outcomeOf(promotions.closed, claim, [parent]);
+      if (closed) return closed;
+    }
+    throw refusal(
+      `The source has not closed within ${CLOSE_TIMEOUT_MS / 1000} s. See coracle status in its cluster. If it is lost, promote without --planned.`,
+    );
+  }
+
+  /** The record comes first and the look second, so a source that opens again sees the one, or is seen by the other. */
+  async #announce(claim: Claim, facts: PromotionFacts): Promise<void> {
+    if ([...this.warnings].some((warning) => warning.endsWith(UNTOLD))) return;
+    const promotions = await this.#unlessAway("written", async () => {
+      for (const record of recordsOf(facts).slice(1)) await this.#reader.records.write(record);
+      return this.#reader.records.load();
+    });
+    if (promotions) this.#checkIsLast(promotions.claim, claim);
+  }
+
+  #checkIsLast(claims: readonly Claim[], claim: Claim): void {
+    const last = lastClaimOf(claims, claim.line);
+    if (!last || last.id === claim.id || last.atMs < claim.atMs) return;
+    this.#claimed = undefined;
+    throw refusal(`Store ${last.store} has claimed the source's place meanwhile.`);
+  }
+
+  #newJobId(): string {
+    const { runtime } = this.#context;
+    return [runtime.newId(), runtime.newId(), runtime.newId()].join("").slice(0, 32);
+  }
+
+  #ask<T>(request: () => Promise<T>): Promise<T> {
+    return within(this.#context, this.#wish.isForced ? FORCED_TIMEOUT_MS : ARCHIVE_TIMEOUT_MS, request);
+  }
+
+  #unlessAway<T>(verb: "read" | "written", request: () => Promise<T>): Promise<T | undefined> {
+    return this.#ask(request).catch((error: unknown) => this.#away(verb, error));
+  }
+
+  /** Throws, unless the promotion is to go on without the archive. */
+  #away(verb: "read" | "written", cause: unknown): undefined {
+    this.#context.signal.throwIfAborted();
+    if (cause instanceof MemberError || !isBackupError(cause) || cause.code === "refused") throw cause;
+    const problem = `The source's archive can't be ${verb}: ${messageOf(cause)}`;
+    const { kind, isForced } = this.#wish;
+    if (isForced && kind !== "planned")
+      return void this.warnings.add(kind === "rehearsal" ? problem : `${problem} ${UNTOLD}`);
+    const advice = kind === "planned" ? "" : " --force promotes what the members have, without closing the source.";
+    throw new BackupError(cause.code, `${problem}${advice} Nothing was promoted.`, { cause });
+  }
+}
+
+const UNTOLD = "The source learns of the promotion only once the agent can write there.";
+
+/** Where the shard ends that the archive has least of. */
+function oldestEnd(catalogue: Catalogue): number {
+  return Math.min(...shardsOfSource(catalogue).map((shard) => newestMoment(catalogue, shard) ?? 0));
+}

@@ -1,0 +1,190 @@
+/**
+ * Promotes a standby: prepare, seal, record the lineage, commit. Each round begins with what the members say, so it makes no
+ * difference whether this process or an earlier one has got them there. The first seal is the point of no return.
+ */
+import { messageOf } from "@coracle/base";
+import { recordPromotion } from "../agent/fence.ts";
+import { sleep, within } from "../agent/runtime.ts";
+import type { Destination } from "../destination/types.ts";
+import { BackupError, isBackupError, MemberError } from "../errors.ts";
+import { agreedCopies, nextStep } from "../install/decide.ts";
+import { allEnded, type Link } from "../install/links.ts";
+import { commit } from "../install/run.ts";
+import type { Seal } from "../install/standby-protocol.ts";
+import type { InstallJob } from "../install/types.ts";
+import { formatTime, MINUTE_MS } from "../units.ts";
+import { cachedArchive } from "./archive-cache.ts";
+import type { Wish } from "./checks.ts";
+import type { StandbyContext } from "./context.ts";
+import { copyOf } from "./copies.ts";
+import { holdAll } from "./hold.ts";
+import { Members } from "./members.ts";
+import { type Forecast, Preparation } from "./prepare.ts";
+import type { PromoteResult } from "./status.ts";
+
+const RETRY_MS = 200;
+/** How long a member may be away before the copies are sealed, and after. */
+const FIND_MEMBERS_MS = MINUTE_MS;
+const FINISH_MS = 10 * MINUTE_MS;
+const LINEAGE_TIMEOUT_MS = 5000;
+
+export interface PromotionOrder extends Wish {
+  readonly isDryRun: boolean;
+  /** Where the promoted store will be archived. */
+  readonly recordIn: Destination;
+}
+
+export async function promoteStandby(given: StandbyContext, order: PromotionOrder): Promise<PromoteResult> {
+  const context = { ...given, destination: cachedArchive(given.destination, given.runtime) };
+  await using members = new Members(context);
+  return await new Promotion(context, members, order).run();
+}
+
+class Promotion {
+  readonly #context: StandbyContext;
+  readonly #members: Members;
+  readonly #order: PromotionOrder;
+  readonly #token: string;
+  readonly #preparation: Preparation;
+  /** Set once a member may be sealed. */
+  #job: InstallJob | undefined;
+  #isCommitting = false;
+
+  constructor(context: StandbyContext, members: Members, order: PromotionOrder) {
+    this.#context = context;
+    this.#members = members;
+    this.#order = order;
+    this.#token = context.runtime.newId();
+    this.#preparation = new Preparation(context, members, order, this.#token);
+  }
+
+  async run(): Promise<PromoteResult> {
+    const { runtime, signal, log } = this.#context;
+    let [troubleAtMs, lastReason]: [number?, string?] = [];
+    for (; ; await sleep(this.#context, RETRY_MS)) {
+      try {
+        signal.throwIfAborted();
+        return await this.#round();
+      } catch (error) {
+        troubleAtMs ??= runtime.wallMs();
+        const isLate = Math.abs(runtime.wallMs() - troubleAtMs) > (this.#job ? FINISH_MS : FIND_MEMBERS_MS);
+        if (!(error instanceof MemberError) || isLate || signal.aborted) throw await this.#explain(error);
+        // Members are expected to be away while they restart.
+        const isExpected = this.#isCommitting && runtime.wallMs() - troubleAtMs < FIND_MEMBERS_MS;
+        if (error.message !== lastReason && !isExpected) log(`waiting for the members: ${error.message}`);
+        lastReason = error.message;
+      }
+    }
+  }
+
+  async #round(): Promise<PromoteResult> {
+    const { system, signal } = this.#context;
+    await this.#members.find({ isPartial: false });
+    const { links } = this.#members;
+    await allEnded(links.map((link) => link.call("status", {})));
+    const seal = links.find(({ status }) => status.standby?.seal)?.status.standby?.seal;
+    const begun = seal?.job ?? links.find(({ status }) => status.job?.promotion)?.status.job;
+    if (this.#order.isDryRun)
+      return begun ? this.#result(begun, "dry-run") : this.#forecast(await this.#preparation.forecast());
+    this.#job = begun;
+    const fresh = begun ? undefined : await this.#preparation.run();
+    const job = begun ?? fresh?.job;
+    if (!job) throw new MemberError("no member knows the promotion");
+    this.#job = job;
+    const step = nextStep(links, job);
+    if (typeof step !== "string") throw new MemberError(step.unsuited);
+    if (step === "stage" && !this.#isCommitting) await this.#seal(links, job, seal ?? fresh, { isHeld: !begun });
+    await commit(links, job);
+    if (nextStep(links, job) !== "done") throw new MemberError("the members have their copies, but don't serve yet");
+    await system.firstLoad.onInstalled?.(signal);
+    return this.#result(job, "promoted");
+  }
+
+  async #seal(
+    links: readonly Link[],
+    job: InstallJob,
+    seal: Seal | undefined,
+    { isHeld }: { readonly isHeld: boolean },
+  ) {
+    const { claim, cut } = job.promotion ?? {};
+    if (!isHeld && claim) await this.#preparation.checkStillClaimed(claim);
+    const unsealed = links.filter(({ status }) => !status.staged);
+    if (!isHeld) await holdAll(unsealed, this.#token);
+    const sealOne = async (link: Link): Promise<void> => {
+      const position = cut?.shards.find(({ shard }) => shard === link.shard)?.position ?? { epoch: 0, index: 0 };
+      if (seal) await link.call("seal", { ...seal, token: this.#token, position });
+      if (link.status.staged) return;
+      const [{ isClosed, hold } = {}, copy] = [link.status.standby, copyOf(link)];
+      if (isClosed || hold?.token !== this.#token) throw new MemberError(`${link.id} has not sealed its copy`);
+      throw new BackupError(
+        "refused",
+        `The promotion can't be finished: ${link.id} has ${copy ? `entry ${copy.position.index}, and not ${position.index}` : "lost its copy"}. ` +
+          "Delete this standby, and restore the archive or create it again.",
+      );
+    };
+    await allEnded(unsealed.map(sealOne));
+    agreedCopies(links);
+    await this.#recordLineage(job);
+    this.#isCommitting = true;
+    this.#context.log("starting the members on their copies");
+  }
+
+  /** If that fails, the agent makes up for it. */
+  async #recordLineage({ store, promotion }: InstallJob): Promise<void> {
+    const { system, runtime } = this.#context;
+    const record = async (signal: AbortSignal) =>
+      promotion &&
+      recordPromotion({ system: system.name, destination: this.#order.recordIn, runtime, signal }, store, promotion);
+    await within(this.#context, LINEAGE_TIMEOUT_MS, record).catch((error: unknown) => {
+      this.#preparation.warnings.add(`The promoted store can't be backed up: ${messageOf(error)}`);
+    });
+  }
+
+  async #explain(cause: unknown): Promise<unknown> {
+    const isRefusal = isBackupError(cause, "refused") && !this.#context.signal.aborted;
+    const unfinished = isRefusal ? undefined : "The promotion is not finished. Run the same command again.";
+    const advice = this.#job ? unfinished : await this.#preparation.callOff(cause);
+    const problem =
+      cause instanceof MemberError ? `A promotion needs all members: ${cause.message}.` : messageOf(cause);
+    const code = isBackupError(cause) ? cause.code : "unavailable";
+    return new BackupError(code, advice ? `${problem}\n${advice}` : problem, { cause });
+  }
+
+  #forecast({ parent, completeAtMs, aliveForMs }: Forecast): PromoteResult {
+    const { kind, isForced } = this.#order;
+    const warnings = [...this.#preparation.warnings];
+    const maxLossMs = kind === "planned" ? 0 : Math.max(0, this.#context.runtime.wallMs() - completeAtMs);
+    const alive =
+      `The source still counts as alive. The promotion would wait up to ${Math.ceil(aliveForMs / 1000)} s, and refuse if it writes ` +
+      "to its archive meanwhile. For a source that runs, use --planned.";
+    if (kind === "failover" && !isForced && aliveForMs > 0) warnings.push(alive);
+    const until = `${formatTime(completeAtMs)}, ${(maxLossMs / 1000).toFixed(1)} s ago`;
+    const sentence = {
+      planned: `Store ${parent} would be closed first, so no write would be lost.`,
+      failover: `The promoted store would have all that store ${parent} had acknowledged by ${until}. Any later write would be lost.`,
+      rehearsal: `The rehearsal would serve store ${parent} as of ${until}. The source would not be touched.`,
+    }[kind];
+    const text = [...warnings, sentence].join("\n");
+    return { text, outcome: "dry-run", kind, store: null, parent, completeAtMs, maxLossMs, warnings };
+  }
+
+  #result({ store, source, promotion }: InstallJob, outcome: "promoted" | "dry-run"): PromoteResult {
+    const { kind = "failover", atMs = 0 } = promotion ?? {};
+    const warnings = [...this.#preparation.warnings];
+    const until = `all that store ${source.store} had acknowledged by ${formatTime(source.timeMs)}`;
+    const content = {
+      planned: `It has every write of store ${source.store}, which is closed.`,
+      failover: `It has ${until}. If that store returns, it closes itself.`,
+      rehearsal: `It is a rehearsal with ${until}. The source was not touched.`,
+    }[kind];
+    const lead =
+      outcome === "promoted"
+        ? `Promoted to store ${store}.`
+        : `The promotion to store ${store} has begun, and would be finished.`;
+    return {
+      ...{ text: [...warnings, `${lead} ${content}`].join("\n"), outcome, kind, store, parent: source.store, warnings },
+      completeAtMs: source.timeMs,
+      maxLossMs: kind === "planned" ? 0 : Math.max(0, atMs - source.timeMs),
+    };
+  }
+}

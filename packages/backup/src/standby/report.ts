@@ -1,0 +1,135 @@
+/** A standby's status, from what its agent has last seen. Pure. */
+import type { Catalogue } from "../catalogue/types.ts";
+import { inShard } from "../install/decide.ts";
+import type { Member } from "../install/links.ts";
+import type { InstallSurvey } from "../source.ts";
+import { formatTime } from "../units.ts";
+import type { Source } from "./choose-source.ts";
+import { copiesOf, copyOf, factsOf, whyUnable } from "./copies.ts";
+import type { Problem } from "./feeder.ts";
+import { newestTip, shardsOfSource, silenceLimitMs } from "./next-step.ts";
+import type { StandbyStatus } from "./status.ts";
+
+/** An archive that was last read so long ago is not known to be followed. */
+const STALE_MS = 15_000;
+/** The source is called idle after so long without a write. */
+const IDLE_MS = 2000;
+
+export interface View {
+  readonly system: string;
+  readonly url: string;
+  readonly nowMs: number;
+  readonly members: readonly Member[];
+  readonly missing: readonly string[];
+  readonly survey: InstallSurvey | undefined;
+  readonly source: Source | undefined;
+  readonly archive: { readonly catalogue: Catalogue; readonly atMs: number } | undefined;
+  /** Why the archive can't be read, or has no store to follow. */
+  readonly archiveProblem: Problem | undefined;
+  readonly problems: ReadonlyMap<string, Problem>;
+  readonly loadBytes: ReadonlyMap<string, number>;
+}
+
+type State = StandbyStatus["state"];
+type Finding = readonly [state: State, text?: string];
+
+/** The first that applies. */
+const STATES: readonly State[] = ["promoting", "stopped", "starting", "stalled", "degraded"];
+
+export function statusOf(view: View): StandbyStatus {
+  const { system, url, nowMs, members, source, archive, survey } = view;
+  const store = source?.store ?? copiesOf(members)[0]?.store;
+  const tip = archive && newestTip(archive.catalogue);
+  const isSourceSilent = tip !== undefined && nowMs - tip.untilMs > silenceLimitMs(tip);
+  const completeAtMs = completeAt(view, store);
+  const silence = `The source's archive ends at ${formatTime(tip?.untilMs ?? 0)}. The source or its backup agent is down.`;
+  const findings: Finding[] = [
+    ...archiveFindings(view),
+    ...members.flatMap((member) => memberFindings(view, member)),
+    ...view.missing.map((phrase): Finding => ["degraded", `A member is missing: ${phrase}.`]),
+    ...(isSourceSilent && !view.archiveProblem ? [["stalled", silence] as const] : []),
+    ...(completeAtMs === null ? [["starting"] as const] : []),
+  ];
+  const review = store && completeAtMs !== null ? survey?.reviewStandby?.(factsOf(members, store)) : undefined;
+  if (review && "unsuited" in review && view.missing.length === 0)
+    findings.push(["degraded", `It could not be promoted now: ${review.unsuited}.`]);
+  const lagOf = (untilMs: number | null | undefined) => (untilMs ? Math.max(0, nowMs - untilMs) : null);
+  return {
+    system,
+    url,
+    state: STATES.find((state) => findings.some(([each]) => each === state)) ?? "following",
+    problems: [...new Set(findings.flatMap(([, text]) => text ?? []))],
+    store: store ?? null,
+    nowMs,
+    completeAtMs,
+    lagMs: lagOf(completeAtMs),
+    isSourceIdle: tip !== undefined && !isSourceSilent && tip.untilMs - tip.writtenMs >= IDLE_MS,
+    isSourceSilent,
+    summary: review && "summary" in review ? review.summary : null,
+    members: members.map((member) => {
+      const [{ id, shard, status }, copy] = [member, copyOf(member)];
+      const done = status.standby?.next?.done;
+      return {
+        id,
+        shard,
+        index: copy?.position.index ?? null,
+        lagMs: lagOf(copy?.untilMs),
+        scrubbedAtMs: copy?.scrubbedAtMs ?? null,
+        loadedShare: done === undefined ? null : Math.min(1, done / (view.loadBytes.get(id) || 1)),
+      };
+    }),
+  };
+}
+
+/** By the best copy of each shard. The others reach it before a promotion. */
+function completeAt({ members, archive }: View, store: string | undefined): number | null {
+  const shards = archive
+    ? shardsOfSource(archive.catalogue)
+    : copiesOf(members).flatMap((copy) => (copy.untilMs > 0 ? copy.shard : []));
+  const timesIn = (shard: number, of: string | undefined) =>
+    copiesOf(inShard(members, shard), of).map(({ untilMs }) => untilMs);
+  // While a new store's base backup is loaded, the old copies are what a disaster would leave.
+  const ends = shards.map(
+    (shard) => Math.max(0, ...timesIn(shard, store)) || Math.max(0, ...timesIn(shard, undefined)),
+  );
+  return ends.length > 0 && !ends.includes(0) ? Math.min(...ends) : null;
+}
+
+function archiveFindings({ archive, archiveProblem, source, members, missing, nowMs }: View): Finding[] {
+  if (archiveProblem) return [[archiveProblem.isLasting ? "stopped" : "stalled", archiveProblem.text]];
+  if (!archive) return [["starting"]];
+  const findings: Finding[] = [];
+  if (source?.fork) findings.push(["stopped", source.fork]);
+  if (nowMs - archive.atMs > STALE_MS)
+    findings.push(["stalled", `The archive was last read at ${formatTime(archive.atMs)}.`]);
+  const shards = shardsOfSource(archive.catalogue);
+  const lacking = shards.filter((shard) => inShard(members, shard).length === 0);
+  if (lacking.length > 0 && missing.length === 0)
+    findings.push([
+      "stopped",
+      `The standby lacks the source's shard ${lacking.join(", ")}. Give it ${Math.max(...shards) + 1} shards.`,
+    ]);
+  else if (lacking.length > 0) findings.push(["stalled"]);
+  return findings;
+}
+
+function memberFindings({ members, problems, system }: View, member: Member): Finding[] {
+  const { id, shard, status } = member;
+  const { hold, seal, failure, next, isClosed } = status.standby ?? {};
+  if (hold || seal || status.job?.promotion)
+    return [["promoting", `A promotion has begun. If its command has ended, run it again: coracle promote ${system}`]];
+  const troubleOf = (each: Member) => whyUnable(each) ?? problems.get(each.id)?.text ?? each.status.standby?.failure;
+  const isWell = (each: Member) => copyOf(each) !== undefined && troubleOf(each) === undefined;
+  const hasPeer = inShard(members, shard).some(isWell);
+  const problem = problems.get(id);
+  const isLasting = problem ? problem.isLasting : failure !== undefined && isClosed;
+  const state = hasPeer ? "degraded" : isLasting ? "stopped" : "stalled";
+  const unable = whyUnable(member);
+  if (unable !== undefined)
+    return [[status.kind === "starting" ? "degraded" : hasPeer ? "degraded" : "stopped", unable]];
+  if (problem) return [[state, problem.text]];
+  if (failure !== undefined) return [[state, `${id}: ${failure}`]];
+  if (next?.done !== undefined)
+    return [[copyOf(member) && !hasPeer ? "stalled" : "degraded", `${id} loads a base backup.`]];
+  return copyOf(member) ? [] : [["degraded", isClosed ? `${id} opens its copy.` : `${id} has no copy yet.`]];
+}

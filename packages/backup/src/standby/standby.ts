@@ -1,0 +1,106 @@
+/** A standby: members that follow another store's archive until they are promoted. */
+import { systemRuntime } from "../agent/runtime.ts";
+import { createStopper, type Heritage } from "../agent/steps.ts";
+import { type Access, loadCatalogues, noBackupsText } from "../catalogue/load.ts";
+import type { Destination } from "../destination/types.ts";
+import { parseRecipients } from "../encryption.ts";
+import { BackupError } from "../errors.ts";
+import { dialerFor } from "../install/links.ts";
+import { type Location, locationOf } from "../location.ts";
+import { openScratch } from "../scratch.ts";
+import type { BackupSystem } from "../source.ts";
+import { PromotionRecords } from "../succession/records.ts";
+import { chooseSource } from "./choose-source.ts";
+import type { StandbyContext } from "./context.ts";
+import { Follower } from "./follower.ts";
+import { shardsOfSource } from "./next-step.ts";
+import { promoteStandby } from "./promotion.ts";
+import { reopen } from "./reopen.ts";
+import type { PromoteResult, StandbyStatus } from "./status.ts";
+
+export interface StandbyOptions {
+  /** The source's archive. The caller disposes of it. */
+  readonly destination: Destination;
+  /** age private keys, for an encrypted archive. */
+  readonly identities?: readonly string[] | undefined;
+  /** The store to begin with, if the archive has several. Its successors are followed too. */
+  readonly store?: string | undefined;
+  /** Where the standby runs. Default: what this process's environment says. */
+  readonly location?: Location | undefined;
+  readonly log?: ((line: string) => void) | undefined;
+}
+
+export interface Standby extends AsyncDisposable {
+  status(): StandbyStatus;
+  /** Resolves once the members have data of their own, with `AgentOptions.heritage`. Undefined after `stop`. */
+  readonly promoted: Promise<Heritage | undefined>;
+  stop(): Promise<void>;
+}
+
+/** Starts following. It rejects for a bad setting; failures of the members or the archive are retried for ever. */
+export async function startStandby(system: BackupSystem, options: StandbyOptions): Promise<Standby> {
+  const follower = new Follower(await contextOf(system, options));
+  const stop = () => follower.stop();
+  return { status: () => follower.status(), promoted: follower.ended, stop, [Symbol.asyncDispose]: stop };
+}
+
+export interface PromoteOptions extends Omit<StandbyOptions, "destination"> {
+  /** The source's archive. Without it, the members are no standby, and can only be opened again. */
+  readonly destination?: Destination | undefined;
+  /** Where the store itself is archived. */
+  readonly recordIn: Destination;
+  /** Default: `failover`, which refuses while the source is alive. */
+  readonly kind?: NonNullable<PromoteResult["kind"]> | undefined;
+  readonly isForced?: boolean | undefined;
+  readonly isDryRun?: boolean | undefined;
+  readonly scratch?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Resolves once the members serve. It can be repeated after an interruption. Rejects with `refused` before any loss. */
+export async function promote(system: BackupSystem, options: PromoteOptions): Promise<PromoteResult> {
+  const { destination, recordIn, kind = "failover", isForced = false, isDryRun = false } = options;
+  const { signal = createStopper().signal } = options;
+  const context = { ...(await contextOf(system, { ...options, destination: destination ?? recordIn })), signal };
+  if (destination && (await context.system.firstLoad.isAwaited(signal)))
+    return promoteStandby(context, { kind, isForced, isDryRun, recordIn });
+  await using scratch = await openScratch(options);
+  await using source = await system.connect(scratch);
+  return await reopen({ ...context, system: system.name, destination: recordIn, source }, { isDryRun, isForced });
+}
+
+async function contextOf(system: BackupSystem, options: StandbyOptions): Promise<Omit<StandbyContext, "signal">> {
+  const { name, install, firstLoad } = system;
+  const {
+    destination,
+    identities = [],
+    store,
+    location = locationOf(system, process.env),
+    log = () => undefined,
+  } = options;
+  if (!install || !firstLoad)
+    throw new BackupError("bad-setting", `${name} can't have a standby. Only kvstore and whitewater can.`);
+  const recipients = identities.length > 0 ? await parseRecipients(identities.join("\n"), "the standby's key") : [];
+  const settings = { destination, identities, recipients, store, location, log };
+  return { ...settings, system: { name, install, firstLoad }, runtime: systemRuntime, dial: dialerFor };
+}
+
+/** What a new standby would follow. It needs no key. Rejects with `missing` or `refused`. */
+export async function describeStandbySource(system: string, options: Access & Pick<StandbyOptions, "store">) {
+  const { claim: claims } = await new PromotionRecords(options, system).load();
+  const catalogues = await loadCatalogues(options, system);
+  if (catalogues.length === 0) throw new BackupError("missing", await noBackupsText(options, system));
+  const { store } = chooseSource({ catalogues, claims, named: options.store, copies: [], nowMs: Date.now() });
+  const catalogue = catalogues.find((each) => each.store === store);
+  const shards = catalogue ? [...shardsOfSource(catalogue)] : [];
+  const keys = shards.flatMap((shard) => [
+    catalogue?.bases.findLast((base) => base.shard === shard && !base.isOrigin)?.recipients ?? [],
+  ]);
+  return {
+    store,
+    shards,
+    isEncrypted: keys.some((each) => each.length > 0),
+    /** Those for which the newest base backup of every shard is encrypted. */
+    recipients: (keys[0] ?? []).filter((key) => keys.every((each) => each.includes(key))),
+  };
+}
