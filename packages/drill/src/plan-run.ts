@@ -35,7 +35,9 @@ export async function followPlan(facts: PlanFacts, run: PlanRun): Promise<readon
     if (reason === undefined) await run.runStep(step, n, plan.length);
     else if (!reports.some((each) => each.fault === fault)) skipped.push({ fault, reason });
   }
-  const missing = () => missingSteps(usual, { faults: reports, earlier }, run.impossible);
+  // The first round has passed, so it has tested them.
+  if (earlier) return [];
+  const missing = () => missingSteps(usual, { faults: reports }, run.impossible);
   // A service that never fails over would only keep the drill waiting again.
   const again = facts.replicas === 1 || reports.some(isFailover) ? missing() : [];
   for (const [n, step] of again.entries()) {

@@ -97,7 +97,7 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
   const outages: Step[] = isEmbedded ? [risky("power-loss", POWER_LOSS), risky("reboot", CRASH)] : [];
   if (replicas === 1) return [kill, ...outages, ...outages];
   if (!isEmbedded) {
-    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal: noClaim, ...CRASH };
+    const deletion: Step = { fault: "delete", insteadOf: ["partition", "pause"], refusal: noClaim };
     return [{ fault: "partition", ...PARTITION }, { fault: "pause", ...PAUSE }, deletion, kill];
   }
   const needsFailover = true;
