@@ -219,8 +219,10 @@ export interface StagedCopy {
 /** What a standby's copies of one shard say of themselves: those of the member that is furthest behind. */
 export interface ShardFacts {
   readonly shard: number;
-  /** A little JSON. */
+  /** A little JSON. Undefined for a removed shard of which the standby has no copy. */
   readonly details: unknown;
+  /** For `StandbyCopy.apply`: when the source has removed this shard. Its copy may never get further. */
+  readonly removedAtMs?: number | undefined;
 }
 
 /** Where a member's `InstallReceiver` is reached. */

@@ -173,7 +173,7 @@ export class StandbyKeeper {
         this.#scrubbed = { index, digest: await copy.scrub(stop.signal, onBegun) };
         this.#unsaved = { ...this.#unsaved, scrubbedAtMs: this.#now() };
       } catch (error) {
-        if (!stop.signal.aborted) this.#error = error;
+        if (!stop.signal.aborted && !isBackupError(error, "unavailable")) this.#error = error;
       }
     };
     await new Promise<void>((resolve) => {

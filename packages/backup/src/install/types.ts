@@ -108,7 +108,8 @@ export interface StandbyCopy {
   flush(): Promise<void>;
   /**
    * Checks all that the disk has of the copy, and resolves with a digest that is the same on all members at this position.
-   * It calls `onBegun` once later entries can't change that digest. Rejects like `apply`.
+   * It calls `onBegun` once later entries can't change that digest. Rejects like `apply`, or with `unavailable` to be
+   * called again.
    */
   scrub(signal: AbortSignal, onBegun: () => void): Promise<string>;
   /**

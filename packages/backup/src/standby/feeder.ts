@@ -4,13 +4,14 @@ import { sizeOf } from "../catalogue/coverage.ts";
 import type { Base, Catalogue } from "../catalogue/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
 import { spanId } from "../format/names.ts";
+import { inShard } from "../install/decide.ts";
 import type { Link } from "../install/links.ts";
 import { formatTime, MINUTE_MS } from "../units.ts";
 import type { Source } from "./choose-source.ts";
 import type { StandbyContext } from "./context.ts";
-import { copyOf, factsOf, markOf, whyUnable } from "./copies.ts";
+import { areInStep, copyOf, factsOf, markOf, whyUnable } from "./copies.ts";
 import type { Members } from "./members.ts";
-import { EMPTY_SHARD, nextStep, type Step } from "./next-step.ts";
+import { EMPTY_SHARD, nextStep, type Step, shardsOfSource, withRemovals } from "./next-step.ts";
 import { haveSameEntry, type Sender, sendBase, sendLog } from "./send.ts";
 
 /** A load that has failed is costly to repeat. */
@@ -69,11 +70,12 @@ export class Feeder {
     return task;
   }
 
-  /** Starts the next step of each idle member. Returns whether there was any. */
-  feed(catalogue: Catalogue, source: Source): boolean {
+  /** Starts the next step of each idle member. */
+  feed(catalogue: Catalogue, source: Source): void {
     const groups = new Map<string, { readonly step: Step; readonly links: Link[] }>();
-    for (const link of this.idleLinks) {
-      const step = this.#stepOf(link, catalogue);
+    const steps = new Map(this.idleLinks.map((link) => [link, this.#stepOf(link, catalogue)]));
+    for (const [link, step] of this.#withoutStrays(steps, catalogue)) {
+      if (!step) continue;
       if (step.kind === "rest") this.problems.delete(link.id);
       if (step.kind === "wait") this.problems.set(link.id, { text: step.problem, isLasting: false, isBlocked: true });
       if (step.kind !== "load" && step.kind !== "follow") continue;
@@ -83,18 +85,30 @@ export class Feeder {
     }
     for (const { step, links } of groups.values())
       void this.occupy(links, () => this.#take(step, links, catalogue, source));
-    return groups.size > 0;
   }
 
-  #stepOf(link: Link, catalogue: Catalogue): Step {
+  /** Undefined if it can take none now. */
+  #stepOf(link: Link, catalogue: Catalogue): Step | undefined {
     const { standby } = link.status;
     const isHeldByOther = standby?.hold !== undefined && this.#options.token === undefined;
-    if (whyUnable(link) !== undefined || standby?.isClosed || isHeldByOther) return { kind: "rest" };
-    const { isBlocked = false, text } = this.problems.get(link.id) ?? {};
+    if (whyUnable(link) !== undefined || standby?.isClosed || isHeldByOther) return void this.problems.delete(link.id);
+    const { isBlocked = false } = this.problems.get(link.id) ?? {};
     const objection = (base: Base) => this.#objection(base);
     const step = nextStep(catalogue, link.shard, copyOf(link), { isBlocked, objection, waitMs: this.#options.waitMs });
     const isEarly = step.kind === "load" && this.#context.runtime.wallMs() < (this.#loadAtMs.get(link.id) ?? 0);
-    return isEarly && text ? { kind: "wait", problem: text } : step;
+    return isEarly ? undefined : step;
+  }
+
+  /** The log of a removed shard ends, so copies that differ would stay so. The other shards have all its keys. */
+  #withoutStrays(steps: Map<Link, Step | undefined>, catalogue: Catalogue): Map<Link, Step | undefined> {
+    for (const [link] of steps) {
+      const group = inShard(this.#members.links, link.shard);
+      const isAtRest = group.every((each) => steps.get(each)?.kind === "rest" && copyOf(each));
+      if (!isAtRest || shardsOfSource(catalogue).includes(link.shard) || areInStep(group)) continue;
+      for (const each of group)
+        if (copyOf(each)?.timeline !== EMPTY_SHARD) steps.set(each, { kind: "load", base: undefined });
+    }
+    return steps;
   }
 
   #objection({ id, recipients }: Base): string | undefined {
@@ -107,9 +121,10 @@ export class Feeder {
       : "The source's backups are encrypted, and this standby has no key. Give --standby-key FILE.";
   }
 
-  async #take(step: Step, links: readonly Link[], { root }: Catalogue, source: Source): Promise<void> {
+  async #take(step: Step, links: readonly Link[], catalogue: Catalogue, source: Source): Promise<void> {
     const { token } = this.#options;
-    const sender = { ...this.#context, root, token, shards: () => factsOf(this.#members.links, source.store) };
+    const shards = () => withRemovals(factsOf(this.#members.links, source.store), catalogue);
+    const sender = { ...this.#context, root: catalogue.root, token, shards };
     try {
       if (step.kind === "load") await this.#load(sender, step, links, source);
       if (step.kind === "follow") await follow(sender, step, links);

@@ -1,11 +1,12 @@
 /** What one member's copy needs next, and what the archive says of its source. Pure. */
 import { MAX_HEARTBEAT_MS } from "../agent/segments.ts";
 import { passesThrough } from "../catalogue/branches.ts";
-import { onPresentClock, routesOf } from "../catalogue/coverage.ts";
+import { allShards, onPresentClock, routesOf } from "../catalogue/coverage.ts";
 import type { Base, Branch, Catalogue, Tip } from "../catalogue/types.ts";
 import { spanId } from "../format/names.ts";
 import type { CopyState } from "../install/standby-protocol.ts";
 import { MAX_INTERVAL_MS } from "../settings.ts";
+import type { ShardFacts } from "../source.ts";
 
 /** The timeline and the base backup of a shard that the source does not have. */
 export const EMPTY_SHARD = "none";
@@ -94,3 +95,14 @@ export function newestTip(catalogue: Catalogue): Pick<Tip, "untilMs" | "writtenM
 /** After so long without a new segment, the source's agent is overdue. See `isHeartbeatDue`. */
 export const silenceLimitMs = ({ untilMs, writtenMs }: Pick<Tip, "untilMs" | "writtenMs">): number =>
   Math.min(MAX_HEARTBEAT_MS, Math.max(0, untilMs - writtenMs)) + MAX_INTERVAL_MS + SLACK_MS;
+
+/** Adds when the source has removed shards. */
+export function withRemovals(facts: readonly ShardFacts[], catalogue: Catalogue): ShardFacts[] {
+  const { shardSets } = catalogue;
+  const removed = allShards(catalogue).flatMap((shard) => {
+    const removedAtMs = shardSets[shardSets.findLastIndex(({ shards }) => shards.includes(shard)) + 1]?.timeMs;
+    const details = facts.find((each) => each.shard === shard)?.details;
+    return removedAtMs === undefined ? [] : { shard, details, removedAtMs };
+  });
+  return [...facts.filter(({ shard }) => !removed.some((each) => each.shard === shard)), ...removed];
+}

@@ -55,6 +55,7 @@ export class Preparation {
   readonly #reader: SourceReader;
   readonly #token: string;
   #isHolding = false;
+  #isArchiveAway = false;
   /** Set from just before the claim is written. */
   #claimed: { readonly claim: Claim; readonly holder: Situation["holder"] | undefined } | undefined;
 
@@ -276,7 +277,7 @@ export class Preparation {
 
   /** The record comes first and the look second, so a source that opens again sees the one, or is seen by the other. */
   async #announce(claim: Claim, facts: PromotionFacts): Promise<void> {
-    if ([...this.warnings].some((warning) => warning.endsWith(UNTOLD))) return;
+    if (this.#isArchiveAway) return;
     const promotions = await this.#unlessAway("written", async () => {
       for (const record of recordsOf(facts).slice(1)) await this.#reader.records.write(record);
       return this.#reader.records.load();
@@ -310,8 +311,10 @@ export class Preparation {
     if (cause instanceof MemberError || !isBackupError(cause) || cause.code === "refused") throw cause;
     const problem = `The source's archive can't be ${verb}: ${messageOf(cause)}`;
     const { kind, isForced } = this.#wish;
-    if (isForced && kind !== "planned")
+    if (isForced && kind !== "planned") {
+      this.#isArchiveAway = true;
       return void this.warnings.add(kind === "rehearsal" ? problem : `${problem} ${UNTOLD}`);
+    }
     const advice = kind === "planned" ? "" : " --force promotes what the members have, without closing the source.";
     throw new BackupError(cause.code, `${problem}${advice} Nothing was promoted.`, { cause });
   }

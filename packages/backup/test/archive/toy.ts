@@ -155,9 +155,11 @@ export function memoryDestination(objects: Map<string, Buffer>, gate: Gate = asy
       if (!bytes) throw new BackupError("missing", `The object ${key} is missing.`);
       yield bytes;
     },
-    async *list(folder) {
+    async *list(folder, { after = "" } = {}) {
       yield* await gate(`list ${folder}`, () =>
-        below(folder).map((key) => ({ key, sizeBytes: objects.get(key)?.length ?? 0 })),
+        below(folder)
+          .filter((key) => key > after)
+          .map((key) => ({ key, sizeBytes: objects.get(key)?.length ?? 0 })),
       );
     },
     folders: (folder) =>
