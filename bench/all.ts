@@ -1,6 +1,6 @@
 /**
  * Renews the files of bench/results, and the README's figures from them. Nothing else writes those files, but for
- * drill.md. Run: npm run bench -- all [name …]
+ * drill.md and shrink.md. Run: npm run bench -- all [name …]
  */
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";

@@ -32,9 +32,13 @@ const settingsFile = ({ name }: System): string => join(name, "package.json");
 /** Whether it was named as `KIND/NAME`, so that options take the place of settings. */
 const hasNoFolder = ({ running, manifests }: System): boolean => running !== undefined && !isAbsolute(manifests);
 
+/** The name of a protocol, or the file of a module. */
+export const clientOf = (system: System): string | undefined =>
+  system.drill ?? (system.running && protocolByPort(system));
+
 /** `calls` watches a user's module. */
 export async function drillPluginOf(system: System, calls?: ModuleCalls): Promise<Plugin> {
-  const { name, drill = system.running && protocolByPort(system) } = system;
+  const [{ name }, drill] = [system, clientOf(system)];
   if (drill === undefined && hasNoFolder(system))
     throw usageError(`Say how to read and write ${name}: --client redis, etcd, http, or the file of a module.`);
   if (drill === undefined)

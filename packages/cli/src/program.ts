@@ -14,6 +14,7 @@ import { VERSION } from "./version.ts";
 
 const groups: Readonly<Record<string, string>> = {
   cluster: "the embedded cluster",
+  failure: "the folder of a drill that has failed",
   fault: "faults that are injected on purpose",
   node: "the virtual nodes",
 };

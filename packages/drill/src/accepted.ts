@@ -1,5 +1,6 @@
 /** The known differences that a user has accepted. They are reported, but neither end the drill nor fail it. Pure. */
 import type { Finding, RecordedOperation } from "./anomalies/anomaly.ts";
+import type { DrillWorkload, WorkloadInput } from "./client-workload.ts";
 import { DrillError } from "./errors.ts";
 
 /** After these, further faults are impossible, or might destroy the last intact copy. */
@@ -26,3 +27,9 @@ export function isAccepted(
   const names = [kind, ...(kind === "wrong-result" && culprit ? namesOf(culprit) : [])];
   return accept.some((accepted) => names.some((name) => name?.toLowerCase() === accepted.toLowerCase()));
 }
+
+export const isAcceptedIn = (workload: DrillWorkload, finding: Finding, accept?: readonly string[]): boolean =>
+  isAccepted(finding, accept, (operation) => {
+    const input = operation.input as WorkloadInput;
+    return [input.op, workload.operations[input.op], workload.describe?.(input).split(" ")[0]];
+  });

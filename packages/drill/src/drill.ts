@@ -12,6 +12,7 @@ import type { AllowedExit } from "./exits.ts";
 import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
+import { type DrillHistory, historyOf, RoundLog, withCommands } from "./history.ts";
 import { type LoadOptions, measureRoundTrip, readBack, readBackAtMembers, startLoad } from "./load.ts";
 import { followMembers, type Members } from "./members.ts";
 import { outagesOf } from "./outages.ts";
@@ -46,6 +47,8 @@ export interface RunDrillOptions {
   readonly plugin: DrillPlugin;
   readonly context: DrillContext;
   readonly faults: readonly FaultName[];
+  /** Keeps the order of `faults`. With `rounds: 0`, they meet the default plan's load, and nothing follows them. */
+  readonly isOrdered?: boolean | undefined;
   /**
    * How often to follow the default plan, after `faults`. It picks the faults that can take effect, makes the load
    * lighter, and stops at the first anomaly. Default: not at all.
@@ -80,6 +83,8 @@ export interface RunDrillOptions {
   readonly report: (line: string) => void;
   /** Called before the history is checked, which may block the thread for long. */
   readonly onCheck?: () => void;
+  /** Called at the end of a round that has broken a guarantee, with all that its clients have sent and seen. */
+  readonly onFailure?: (history: DrillHistory) => void;
   /** Called several times a second while the clients are at work. */
   readonly progress?: (progress: DrillProgress) => void;
 }
@@ -132,9 +137,12 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     exitWatch = watchExits(options, members, recorder, run);
     members.service = await findRoute(options.context, members, options.plugin.port);
     members.roundTripMs = await measureRoundTrip(load);
+    const serverVersion = await options.plugin.version?.(members);
     const running = startLoad(load);
+    const roundLog = new RoundLog();
     const workloads = startWorkloads({
       ...load,
+      roundLog,
       workloads: options.plugin.workloads ?? {},
       chosen,
       prefix: load.prefix + ((isDefault && options.plugin.shards?.firstShardTag) || ""),
@@ -180,6 +188,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     const facts = {
       system,
       cluster,
+      ...(serverVersion !== undefined && { serverVersion }),
       startedAt,
       durationMs: recorder.now(),
       seed,
@@ -214,7 +223,9 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       workloads: withEarlier(ofWorkloads.workloads, earlier?.workloads),
       ...earlyEnd,
     };
-    return concludeReport(facts);
+    const report = concludeReport({ ...facts, anomalies: withCommands(options.plugin, facts.anomalies) });
+    if (report.broken.length > 0) options.onFailure?.(historyOf(options.plugin, recorder, roundLog));
+    return report;
   } finally {
     exitWatch?.stop();
     members.stop();

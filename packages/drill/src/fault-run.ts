@@ -34,6 +34,7 @@ export type FaultRunOptions = Pick<
   | "plugin"
   | "context"
   | "faults"
+  | "isOrdered"
   | "rounds"
   | "isFull"
   | "seed"
@@ -115,7 +116,7 @@ export class FaultRun {
     this.data = new DataWatch({ ...options, report: (line) => this.#log(line) });
   }
 
-  /** Follows the default plan, or injects the named faults in a random order that the seed determines. */
+  /** Follows the default plan, or injects the named faults in their order or in one that the seed determines. */
   async injectAll(load?: LoadUnderFaults): Promise<void> {
     const { faults: names, rounds = 1, report } = this.#options;
     this.#load = load;
@@ -130,8 +131,8 @@ export class FaultRun {
       const { context, plugin } = this.#options;
       this.#plan = { ...this.#plan, isInMemory: await isInMemory(context, plugin, this.#members, loadStartedAt) };
     }
-    for (const [n, name] of shuffled(names, this.#random).entries())
-      await this.#runFault({ fault: name }, this.#announce(name, n, names.length));
+    const ordered = this.#options.isOrdered ? names : shuffled(names, this.#random);
+    for (const [n, fault] of ordered.entries()) await this.#runStep({ fault }, n, names.length);
     for (let round = 0; this.#plan && round < rounds; round++) if (await this.#followPlan(this.#plan)) break;
     this.#log = report;
     await this.#sleep(QUIET_MS);
@@ -147,10 +148,7 @@ export class FaultRun {
         this.data.hasFindings ||
         this.#reports.some(({ broken }) => broken?.length) ||
         !!(await this.#load?.hasAnomaly()),
-      runStep: async (step, n, count) => {
-        await this.#runFault(step, this.#announce(step.fault, n, count));
-        await this.#load?.audit();
-      },
+      runStep: (step, n, count) => this.#runStep(step, n, count),
     });
     if (result === "anomaly") this.#options.report("an anomaly is proven, so the other faults are left out");
     else this.missingClasses = result;
@@ -174,12 +172,13 @@ export class FaultRun {
     return this.#reports.filter(({ fault }) => fault === name).length;
   }
 
-  #announce(name: FaultName, index: number, count: number): (line: string) => void {
+  async #runStep(step: Step, index: number, count: number): Promise<void> {
     const { report } = this.#options;
-    const title = `${name} ${index + 1}/${count}`;
+    const title = `${step.fault} ${index + 1}/${count}`;
     report(title);
     this.#log = (line) => report(`${title}: ${line}`);
-    return this.#log;
+    await this.#runFault(step, this.#log);
+    if (this.#plan) await this.#load?.audit();
   }
 
   /** Waits until the system has settled, before the first fault. */

@@ -50,7 +50,29 @@ export {
 } from "./deprecated.ts";
 export { type RunDrillOptions, runDrill } from "./drill.ts";
 export { DrillError, type DrillErrorCode, isDrillError } from "./errors.ts";
+export { evidenceText } from "./evidence.ts";
 export type { AllowedExit, ContainerExit } from "./exits.ts";
+export {
+  type BugReportFacts,
+  bugReportOf,
+  repeatsText,
+  type Shrunk,
+  setupText,
+  sizeText,
+} from "./failure/bug-report.ts";
+export { type DrillEvent, entryLine, historyText, parseEntry } from "./failure/history-file.ts";
+export { ContainerLogs, type ContainerRun } from "./failure/logs.ts";
+export { recheck } from "./failure/recheck.ts";
+export {
+  type Failure,
+  failureOf,
+  isSmaller,
+  mainAnomalyOf,
+  type Setup,
+  type Symptom,
+  setupOf,
+  shrink,
+} from "./failure/shrink.ts";
 export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";
 export { injectedNames, injectedSpec } from "./faults/injected.ts";
@@ -58,6 +80,7 @@ export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";
 export { undoFault } from "./faults/undo.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";
+export type { DrillHistory, HistoryEntry } from "./history.ts";
 export { junitOf, junitOfError } from "./junit.ts";
 export type { FailureStretch, Outage, Outages } from "./outages.ts";
 export { pageOf } from "./page.ts";
@@ -77,8 +100,16 @@ export type {
   SnapshotsPlugin,
 } from "./plugin.ts";
 export type { DrillProgress } from "./progress.ts";
+export { checkProgress } from "./progress.ts";
 export { type RegisterInput, type RegisterOutput, registers } from "./register.ts";
-export { type DowntimeReport, type DrillReport, type LostWrite, type SkippedFault, verdictOf } from "./report.ts";
+export {
+  anomalyLabel,
+  type DowntimeReport,
+  type DrillReport,
+  type LostWrite,
+  type SkippedFault,
+  verdictOf,
+} from "./report.ts";
 export { heavyVerdict } from "./scenarios/heavy.ts";
 export { crashPod, type PodFault, podScenarios, replacePods, wipePod } from "./scenarios/pods.ts";
 export { type RunScenariosOptions, runScenarios, scenarioSummary, scenarioVerdict } from "./scenarios/run.ts";

@@ -4,7 +4,7 @@
  */
 import { untriedOf } from "./coverage.ts";
 import { escapeMarkup } from "./markup.ts";
-import { acceptedName, type DrillReport, verdictOf } from "./report.ts";
+import { anomalyLabel, type DrillReport, verdictOf } from "./report.ts";
 import { scenarioSummary } from "./scenarios/run.ts";
 import type { ScenarioReport } from "./scenarios/types.ts";
 import { anomalyText, summaryOf } from "./summary.ts";
@@ -53,7 +53,7 @@ function drillCases(report: DrillReport): TestCase[] {
     { name: VERDICT, durationMs, problem: problem && { ...problem, type: anomalies[0]?.kind, details } },
     ...(report.accepted ?? []).map(
       (anomaly): TestCase => ({
-        name: `accepted: ${acceptedName(anomaly)}`,
+        name: `accepted: ${anomalyLabel(anomaly)}`,
         problem: { tag: "skipped", message: anomaly.sentence, details: anomalyText(report, anomaly) },
       }),
     ),

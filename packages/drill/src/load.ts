@@ -120,6 +120,7 @@ export function startLoad<State, In, Out>(options: LoadOptions<State, In, Out>):
         else if (outcome.kind === "done") recorder.record(call, isWrite, { ...outcome, member });
         // A follower may always turn these clients away, so their failures are no sign of an outage.
         else if (isWrite && outcome.kind === "unknown") recorder.history.push({ ...call, member });
+        if (member !== undefined && outcome.kind !== "done") recorder.noteFailure({ ...call, member }, outcome);
         failures = outcome.kind === "done" ? 0 : failures + 1;
         const pauseMs = options.isLight && !isBursting() ? lightPauseMs : backoffMs;
         const [restMs, jitter] = [thinkMs(clientRandom), clientRandom.next()];
@@ -284,6 +285,8 @@ export async function readBack<State, In, Out>(options: LoadOptions<State, In, O
     for (let key = keys.pop(); key !== undefined && !signal?.aborted; key = keys.pop()) {
       const calledAt = recorder.now();
       const outcome = await retryUntilAnswered(() => client.perform(key as string, plugin.readBack), signal);
+      if (outcome.kind !== "done")
+        recorder.noteFailure({ client: READER, key, input: plugin.readBack, calledAt }, outcome);
       if (outcome.kind !== "done") unread.push(key);
       else
         recorder.history.push({
@@ -319,6 +322,7 @@ async function auditLeader<State, In, Out>({ plugin, access, recorder }: LoadOpt
       const call = { client: "audit", member, key, input: plugin.readBack, calledAt: recorder.now() };
       if (call.calledAt > endsAt) return;
       const outcome = await client.perform(key, call.input);
+      if (outcome.kind !== "done") recorder.noteFailure(call, outcome);
       if (outcome.kind !== "done" && ++failures === MAX_AUDIT_FAILURES) return;
       if (outcome.kind !== "done") continue;
       recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
@@ -341,6 +345,7 @@ export async function readBackAtMembers<State, In, Out>(options: LoadOptions<Sta
       if (recorder.now() >= deadline) break;
       const call = { client: READER, member, key, input: plugin.readBack, calledAt: recorder.now() };
       const outcome = await client?.perform(key, call.input);
+      if (outcome && outcome.kind !== "done") recorder.noteFailure(call, outcome);
       if (outcome?.kind !== "done" || signal?.aborted) break;
       recorder.history.push({ ...call, returnedAt: recorder.now(), output: outcome.output });
     }

@@ -73,7 +73,16 @@ function headlineOf(report: DrillReport): string {
 function evidence(report: DrillReport, anomaly: Anomaly): string {
   const heading = `<h2>Anomaly: ${escapeMarkup(anomalyTitle(anomaly))}</h2><p class="broken">${escapeMarkup(anomaly.sentence)}</p>`;
   if (anomaly.operations.length === 0) return heading;
-  return `${heading}\n${timeline(anomaly, report.faults)}\n${table(EVIDENCE_HEAD, evidenceRows(report, anomaly))}`;
+  return `${heading}\n${timeline(anomaly, report.faults)}\n${table(EVIDENCE_HEAD, evidenceRows(report, anomaly))}${commandsOf(anomaly)}`;
+}
+
+function commandsOf({ operations }: Anomaly): string {
+  const blocks = operations.flatMap(({ commands = [], member = "-" }, n) =>
+    commands.length === 0 ? [] : [[`# row ${n + 1}, at ${member}`, ...commands].join("\n")],
+  );
+  return blocks.length === 0
+    ? ""
+    : `\n<details><summary>The commands as they were sent</summary><pre>${escapeMarkup(blocks.join("\n\n"))}</pre></details>`;
 }
 
 const STYLE = `

@@ -171,6 +171,8 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    * An answer that the system does not promise to be linearizable, such as a replica's, must count as `refused`.
    */
   connectTo?(access: Access, member: string): DrillClient<In, Out>;
+  /** The name and version that the service tells; undefined if it does not. Never rejects. */
+  version?(access: Access): Promise<string | undefined>;
   /** A sentence for the report on what the clients have assumed, or have not checked. */
   note?(access: Access): string | undefined;
   /**

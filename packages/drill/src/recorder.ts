@@ -1,5 +1,6 @@
 /** Records what the clients did and saw: the history for the checker, and the counts for the plot. */
 import type { Operation } from "@coracle/sim";
+import type { WorkloadOperation } from "./anomalies/anomaly.ts";
 import type { Outcome } from "./plugin.ts";
 
 /** One slice of the plot. */
@@ -19,6 +20,7 @@ export interface OperationCounts {
 }
 
 export const SLICE_MS = 100;
+const MAX_FAILURES = 100_000;
 const MAX_KINDS_OF_ERROR = 100;
 
 /** Records operations. Times are milliseconds since `startedAt` on one monotonic clock. */
@@ -28,6 +30,9 @@ export class HistoryRecorder<In, Out> {
   readonly lastWrites = new Map<string, Operation<In, Out>>();
   /** Writes that must have had no effect. */
   readonly refusedWrites: Operation<In, Out>[] = [];
+  /** The calls that got no answer, each with its error, up to a limit. The checker does not need them. */
+  readonly failures: WorkloadOperation<In, Out>[] = [];
+  failuresLeftOut = 0;
   readonly counts: OperationCounts = { reads: 0, writes: 0, refused: 0, unknown: 0 };
   /** When writes were acknowledged, in ascending order. With shards, only those of shard 0. */
   readonly writeTimes: number[] = [];
@@ -73,11 +78,22 @@ export class HistoryRecorder<In, Out> {
     }
     if (outcome.kind === "refused" && isWrite)
       this.refusedWrites.push({ ...call, returnedAt: Infinity, output: undefined });
+    this.noteFailure(call, outcome);
     this.counts[outcome.kind]++;
     this.#countError(outcome.reason);
     this.failureTimes.push(atMs);
     this.#slice(atMs).failures++;
     if (outcome.kind === "unknown" && isWrite) this.history.push({ ...sent, returnedAt: Infinity, output: undefined });
+  }
+
+  /** Keeps the error of a call that has failed now, without counting it. */
+  noteFailure(
+    call: Pick<WorkloadOperation<In, Out>, "client" | "key" | "input" | "calledAt" | "member">,
+    { kind, reason, member = call.member }: Exclude<Outcome<Out>, { kind: "done" }>,
+  ): void {
+    const failure = { member, error: String(reason), failedAt: this.now(), isRefused: kind === "refused" };
+    if (this.failures.length >= MAX_FAILURES) this.failuresLeftOut++;
+    else this.failures.push({ ...call, returnedAt: Infinity, output: undefined, ...failure });
   }
 
   /** When the first write that was sent at `atMs` or later was acknowledged. An answer on its way shows no recovery. */

@@ -37,6 +37,8 @@ export interface DowntimeReport {
 export interface DrillReport {
   readonly system: string;
   readonly cluster: string;
+  /** What the service says of itself, if its client can ask. */
+  readonly serverVersion?: string;
   /** ISO 8601. */
   readonly startedAt: string;
   readonly durationMs: number;
@@ -196,7 +198,7 @@ export const RUN_ANYWAY = "To run it anyway: --fault";
 export const skippedText = (fault: string, reason: string): string =>
   `${fault} ${reason.includes(RUN_ANYWAY) ? "was skipped" : "can't take effect here"}: ${reason}`;
 
-export const acceptedName = ({ kind, workload }: Anomaly): string =>
+export const anomalyLabel = ({ kind, workload }: Pick<Anomaly, "kind" | "workload">): string =>
   `${anomalyName(kind)}${workload ? ` in ${workload}` : ""}`;
 
 /** The verdict in a sentence or two. */
@@ -209,7 +211,7 @@ export function verdictOf(report: DrillReport): string {
   const { operations, rounds, outages } = tallyOf(report);
   const checked = `${operations.writes.toLocaleString("en")} acknowledged writes were checked${rounds > 1 ? ` in ${rounds} rounds` : ""}.${compared}${limit}${idleWorkloadsText(report.workloads)}${outageSentences(outages)}`;
   const untried = skippedOf(report).join(", ");
-  const accepted = report.accepted?.map(acceptedName).join(", ");
+  const accepted = report.accepted?.map(anomalyLabel).join(", ");
   if (accepted)
     return `${untried && `Not tried: ${untried}. `}Accepted: ${accepted}. Every other promise held${untried && " under the other faults"}. ${checked}`;
   return untried

@@ -9,15 +9,21 @@ import { faultText } from "./coverage.ts";
 import { secondsText } from "./evidence.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { escapeMarkup } from "./markup.ts";
+import { suspectsOf } from "./suspects.ts";
 
 const SIZE = { width: 1000, left: 200, right: 110, top: 44, row: 44, bottom: 26, bar: 10 } as const;
 const MAX_FAULTS = 4;
 
 type Scale = (atMs: number) => number;
 
-export function timeline({ operations, sentence }: Anomaly, allFaults: readonly FaultReport[]): string {
+export function timeline(anomaly: Anomaly, allFaults: readonly FaultReport[]): string {
+  const { operations, sentence } = anomaly;
   const events = operations.flatMap(({ calledAt, returnedAt }) => [calledAt, returnedAt]).filter(Number.isFinite);
-  const faults = faultsAround(allFaults, Math.min(...events), Math.max(...events));
+  const suspects = suspectsOf(anomaly, allFaults);
+  const around = faultsAround(allFaults, Math.min(...events), Math.max(...events));
+  const faults = [...new Set([...suspects, ...around])].slice(0, MAX_FAULTS).sort((a, b) => a.atMs - b.atMs);
+  const others = around.filter((fault) => !faults.includes(fault)).map(faultText);
+  const more = others.length > 0 ? `\n<p class="facts">Not drawn: ${escapeMarkup(others.join(", "))}.</p>` : "";
   const times = [...new Set([...events, ...faults.map(({ atMs }) => atMs)])].sort((a, b) => a - b);
   const step = (SIZE.width - SIZE.left - SIZE.right) / Math.max(1, times.length - 1);
   const x: Scale = (atMs) => (Number.isFinite(atMs) ? Math.round(SIZE.left + times.indexOf(atMs) * step) : SIZE.width);
@@ -29,16 +35,16 @@ export function timeline({ operations, sentence }: Anomaly, allFaults: readonly 
 ${times.map((atMs) => mark(atMs, "--line", bottom + 16, secondsText(atMs))).join("")}
 ${faults.map((fault, n) => mark(fault.atMs, "--fault", n % 2 ? 18 : 32, faultText(fault))).join("")}
 ${operations.map((operation, n) => bar(x, operation, n, n === operations.length - 1)).join("\n")}
-</svg></div>`;
+</svg></div>${more}`;
 }
 
-/** The last fault before `fromMs`, which may still be in force, and the first ones until `toMs`. */
+/** The last fault before `fromMs`, which may still be in force, and those until `toMs`. */
 function faultsAround(faults: readonly FaultReport[], fromMs: number, toMs: number): FaultReport[] {
   const first = Math.max(
     0,
     faults.findLastIndex(({ atMs }) => atMs <= fromMs),
   );
-  return faults.slice(first, first + MAX_FAULTS).filter(({ atMs }) => atMs <= toMs);
+  return faults.slice(first).filter(({ atMs }) => atMs <= toMs);
 }
 
 function bar(x: Scale, operation: RecordedOperation, row: number, isViolation: boolean): string {

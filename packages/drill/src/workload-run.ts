@@ -1,13 +1,14 @@
 /** Runs a drill's workloads round after round, records what their clients saw, and has each round checked. */
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "@coracle/sim";
-import { isAccepted } from "./accepted.ts";
-import { type Anomaly, type Finding, READER, rankAnomalies, type WorkloadOperation } from "./anomalies/anomaly.ts";
+import { isAcceptedIn } from "./accepted.ts";
+import { type Anomaly, READER, rankAnomalies, type WorkloadOperation } from "./anomalies/anomaly.ts";
 import { isAnswered } from "./anomalies/order.ts";
-import { briefText } from "./anomalies/words.ts";
 import type { DrillWorkload, RoundPlan, Script, WorkloadInput } from "./client-workload.ts";
 import type { DrillContext } from "./context.ts";
 import { DrillError } from "./errors.ts";
+import { withWords } from "./evidence-words.ts";
+import type { RoundLog } from "./history.ts";
 import type { Members } from "./members.ts";
 import type { Access, DrillPlugin, Member } from "./plugin.ts";
 import { backoffMs, lightPauseMs } from "./time-limit.ts";
@@ -46,6 +47,8 @@ export interface WorkloadRunOptions {
   readonly seed: number;
   /** The anomalies and commands that are reported, but are no reason to stop. */
   readonly accept?: readonly string[] | undefined;
+  /** Gets each round at its end. */
+  readonly roundLog?: RoundLog;
   /** The drill's monotonic clock, in milliseconds. */
   now(): number;
   /** Whether a fault has begun to change a member's wall clock. */
@@ -124,6 +127,7 @@ interface RoundState {
   /** What a check has found before the round's end. */
   anomalies: readonly Anomaly[];
   accepted: readonly Anomaly[];
+  checkedAtMs?: number;
 }
 
 /** One workload. */
@@ -246,6 +250,9 @@ class Runner {
     if (this.#check(round) && isFinished)
       for (const { input } of round.history.filter((each) => this.#isTelling(each)))
         this.#checked.set(input.op, (this.#checked.get(input.op) ?? 0) + 1);
+    const hasAnomaly = round.anomalies.some(({ kind }) => !this.#anomalies.has(kind));
+    const { history, checkedAtMs } = round;
+    this.#options.roundLog?.add({ workload: this.#name, key, operations: history, checkedAtMs, hasAnomaly });
     addAnomalies(this.#anomalies, round.anomalies);
     addAnomalies(this.#accepted, round.accepted);
   }
@@ -323,12 +330,14 @@ class Runner {
         const operation = { client: id, key, input, calledAt, returnedAt: Infinity, output: undefined };
         history.push(operation);
         const outcome = await client.perform(key, input, signal);
+        if (outcome.kind !== "done") Object.assign(operation, { error: outcome.reason, failedAt: this.#options.now() });
         if (outcome.kind === "unsupported") return this.#leaveOut(round, input.op, outcome.reason);
         if (outcome.kind !== "done") this.#lastFailures.set(input.op, outcome.reason);
         else this.answers++;
         failures = outcome.kind === "done" ? 0 : failures + 1;
         const answer = outcome.kind === "done" && { returnedAt: this.#options.now(), output: outcome.output };
-        Object.assign(operation, answer, { member: outcome.member }, outcome.kind === "refused" && { isRefused: true });
+        const { member, commands } = outcome;
+        Object.assign(operation, answer, { member, commands }, outcome.kind === "refused" && { isRefused: true });
         step = script.next(outcome);
       }
       return step.done === true;
@@ -349,10 +358,11 @@ class Runner {
     if (round.isVoid || this.#isClockWrong()) return false;
     try {
       const findings = this.#workload.check(round.history);
+      round.checkedAtMs = this.#options.now();
       const ranked = (areAccepted: boolean) =>
-        rankAnomalies(findings.filter((each) => this.#isAccepted(each) === areAccepted)).map((each) =>
-          this.#withWords(each),
-        );
+        rankAnomalies(
+          findings.filter((each) => isAcceptedIn(this.#workload, each, this.#options.accept) === areAccepted),
+        ).map((each) => withWords(this.#name, this.#workload, each));
       const [anomalies, accepted] = [ranked(false), ranked(true)];
       if (anomalies.length > 0) round.anomalies = anomalies;
       if (accepted.length > 0) round.accepted = accepted;
@@ -361,27 +371,5 @@ class Runner {
       this.#fail(error);
       return false;
     }
-  }
-
-  #isAccepted(finding: Finding): boolean {
-    return isAccepted(finding, this.#options.accept, (operation) => {
-      const { input } = operation as Operation;
-      return [input.op, this.#workload.operations[input.op], this.#workload.describe?.(input).split(" ")[0]];
-    });
-  }
-
-  #withWords(anomaly: Anomaly): Anomaly {
-    const operations = (anomaly.operations as readonly Operation[]).map((operation) => {
-      const { op, ...rest } = operation.input;
-      const request =
-        this.#workload.describe?.(operation.input) ??
-        `${this.#workload.operations[op] ?? op} ${briefText(rest)}`.trim();
-      const failure = operation.isRefused ? "refused" : "not acknowledged";
-      return {
-        ...operation,
-        words: { request, answer: isAnswered(operation) ? briefText(operation.output) : failure },
-      };
-    });
-    return { ...anomaly, workload: this.#name, operations };
   }
 }

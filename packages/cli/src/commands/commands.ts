@@ -2,26 +2,10 @@
 import { VERSION } from "../version.ts";
 import { backupCommands, upCommand } from "./backup-commands.ts";
 import { bridgeCommands } from "./bridge-commands.ts";
-import {
-  chartOptions,
-  context,
-  dryRun,
-  keepOptions,
-  namespace,
-  release,
-  serviceOptions,
-  variant,
-} from "./common-options.ts";
+import { chartOptions, context, dryRun, keepOptions, namespace, release, variant } from "./common-options.ts";
+import { drillCommands } from "./drill-commands.ts";
 import { repairCommands } from "./repair-commands.ts";
 import type { CommandDefinition } from "./types.ts";
-
-/** Only the names are listed here. The faults themselves are loaded when a drill runs. */
-const FAULTS = `kill, kill-pod, delete, partition, minority, one-way, pause, restart, scale, resize, outage, wipe, heavy, reshard, switchover; \
-on the embedded cluster also api-away, api-hang, api-conflict, api-gone, api-lost-answer, watch-drop, dns-away, clock-forward, clock-back, disk-full, disk-slow, \
-bit-flip, lost-tail, old-volume, power-loss, power-loss-one, reboot, pause-followers, lagging-follower, clock-partition, \
-pause-partition, cut-link, election-crash, power-loss-failover, snapshot, flaky-links, slow-link, slow-members`;
-const DEFAULT_FAULTS = `default: partitions, pauses, crashes and more, as far as they can take effect: one of each class, and others for two minutes; but for blockchain: kill, partition, outage, power-loss, wipe; mezo: kill, halves, outage, power-loss, wipe; \
-mojave: kill, delete, partition, outage, power-loss, wipe. A wipe deletes one member's data, and is no default with --context. snapshot and power-loss-failover may do that too, after copying all volumes`;
 
 export const commands: readonly CommandDefinition[] = [
   upCommand,
@@ -102,89 +86,7 @@ export const commands: readonly CommandDefinition[] = [
     json: true,
     run: async (...call) => (await import("./doctor.ts")).doctor(...call),
   },
-  {
-    usage: "drill <system>",
-    summary:
-      "inject faults into a running system (or a folder, a chart, or statefulset/NAME) under load, and say whether it kept its promises (exit code 1 if not, 3 without a verdict)",
-    options: [
-      context,
-      namespace,
-      release,
-      ...chartOptions,
-      ...serviceOptions,
-      {
-        flags: "--fault <names>",
-        description: `several by commas or repetition (${DEFAULT_FAULTS}). Stores have ${FAULTS}. Chains have their own, which an unknown name lists`,
-        isList: true,
-      },
-      {
-        flags: "--repeat <count>",
-        description: "how often to inject each fault, or to run the default faults (default 1)",
-      },
-      {
-        flags: "--duration <time>",
-        description: "for a store: go on for that long, such as 10m or 8h, in rounds with new seeds and further faults",
-      },
-      {
-        flags: "--shards <counts>",
-        description:
-          "numbers of shards that reshard goes through, such as 4,2 (default: three more than now, then one more)",
-        isList: true,
-      },
-      { flags: "--clients <count>", description: "number of clients (default 16)" },
-      {
-        flags: "--ops <mix>",
-        description: "shares of the operations, such as read=4,write=3 (default: the system's own)",
-        isList: true,
-      },
-      {
-        flags: "--full",
-        description:
-          "run all default faults, however long that takes (default: the required ones, and others for two minutes)",
-      },
-      {
-        flags: "--accept <names>",
-        description:
-          "anomalies, or commands with wrong results, that are reported but don't fail the drill, such as stale-read,XREADGROUP",
-        isList: true,
-      },
-      {
-        flags: "--workload <names>",
-        description: "such as transactions,locks; or all, or none (default: all, but none with --fault or --ops)",
-        isList: true,
-      },
-      {
-        flags: "--seed <number>",
-        description: "seed that determines keys, operations and the order of faults (default: the time)",
-      },
-      {
-        flags: "--hold <seconds>",
-        description:
-          "how long faults of the API, clock and disk last, which don't end by themselves (default 10; 2 for a store without --fault)",
-      },
-      {
-        flags: "--timeout <seconds>",
-        description:
-          "how long to wait for each recovery (default 330: Kubernetes waits up to 300 before it restarts a container that was killed often; 75 for a store on the embedded cluster without --fault)",
-      },
-      {
-        flags: "--out <folder>",
-        description: "where the report goes, as JSON and as a page (default $CORACLE_HOME/drills)",
-      },
-      { flags: "--junit <file>", description: "also write the result as JUnit XML, even if the drill fails to run" },
-    ],
-    examples: [
-      "coracle drill kvstore",
-      "coracle drill kvstore --full --junit drill.xml",
-      "coracle drill kvstore --fault kill,partition --repeat 5 --clients 16",
-      "coracle drill kvstore --fault api-away,clock-forward,disk-full --hold 60",
-      "coracle drill ./my-manifests --fault kill,pause",
-      "coracle drill statefulset/redis --namespace shop",
-      "coracle drill kvstore --fault delete --context staging",
-    ],
-    json: true,
-    run: async (...call) => (await import("./supervised.ts")).supervisedDrill(...call),
-  },
+  ...drillCommands,
   {
     usage: "verify <system>",
     summary:

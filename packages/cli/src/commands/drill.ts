@@ -1,21 +1,18 @@
 /** `coracle drill`: injects faults into a running system under load, and checks that it keeps its guarantees. */
 import { mkdir, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
-import { parseHumanDurationMs } from "@coracle/base/duration";
+import { basename, dirname, join } from "node:path";
+import { quoted } from "@coracle/base/quote";
 import { writeErr } from "@coracle/base/terminal";
 import {
-  chooseWorkloads,
   type DataChecks,
+  type DrillHistory,
   type DrillPlugin,
   type DrillProgress,
   type DrillReport,
-  type FaultName,
-  faultNames,
   isDrillError,
   isScenarioPlugin,
   mayWipe,
   pageOf,
-  requireAcceptable,
   runDrill,
   runScenarios,
   type ScenarioPlugin,
@@ -32,12 +29,12 @@ import { dataPodsOf } from "../data-pods.ts";
 import { podsOf, refOf, type SystemDeployment } from "../deployment.ts";
 import { type OpenDrillContext, openDrillContext } from "../drill-context.ts";
 import { withJunit } from "../drill-junit.ts";
-import { drillPluginOf, startupAdvice } from "../drill-plugin.ts";
+import { clientOf, drillPluginOf, startupAdvice } from "../drill-plugin.ts";
 import { createProgressFormatter } from "../drill-progress.ts";
 import { DrillRecord } from "../drill-record.ts";
 import { VolumeCopy } from "../drill-volumes.ts";
 import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
-import { drillName } from "../fault-names.ts";
+import { FailureCapture } from "../failure/capture.ts";
 import { findDeployment } from "../find-deployment.ts";
 import { folderOf } from "../generated-manifests.ts";
 import type { ClusterRef } from "../hints.ts";
@@ -46,7 +43,6 @@ import { verifyDeployment } from "../integrity/verify.ts";
 import { rememberFolder } from "../known-folders.ts";
 import { findLosses } from "../losses/find.ts";
 import { namedPlugin } from "../named-system.ts";
-import { numberOption } from "../options.ts";
 import { isLive, runStep } from "../progress.ts";
 import { needsCluster, withObjects } from "../sources/source.ts";
 import { catchInterrupts, INTERRUPTED_MESSAGE } from "../supervision/interrupt.ts";
@@ -54,6 +50,7 @@ import { ModuleCalls } from "../supervision/module-calls.ts";
 import { allowBlocking } from "../supervision/supervised.ts";
 import { undoAbandoned, undoRecorder } from "../supervision/undo-log.ts";
 import type { System } from "../systems.ts";
+import { acceptedOf, commonSettings, drillSettings, listOf, optionsToRepeat, workloadsOf } from "./drill-options.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
@@ -88,7 +85,7 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
   // The dashboard also shows why a drill could not begin.
   const found = await finding.catch(() => undefined);
   const file = recordFile(found?.system.installation ? refOf(call, found) : call, found?.system ?? system);
-  const record = new DrillRecord(file, String(options.fault ?? usual));
+  const record = new DrillRecord(file, String(options.fault ?? options.sequence ?? usual));
   const copy = new VolumeCopy(call);
   let drillContext: OpenDrillContext | undefined;
   try {
@@ -110,7 +107,10 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const place = context === undefined ? "embedded cluster" : `context ${context}`;
     const cluster = installation === undefined ? place : `${place}, installation ${installation}`;
     const ownFolder = folderOf(deployment.system, call, deployment.move);
+    using capture = isScenarioPlugin(plugin) ? undefined : new FailureCapture(deployment);
+    await capture?.start();
     const done = await run({
+      capture,
       drillContext,
       dataChecks,
       system: deployment.system,
@@ -125,12 +125,24 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const hasNoVerdict = broken.length === 0 && done.report.noVerdict !== undefined;
     if (broken.length === 0 && !hasNoVerdict) await copy.discard();
     record.end(hasNoVerdict ? undefined : broken, broken.join(" ") || done.verdict);
-    const files = await writeReport(
-      done,
-      installation,
-      (options.out as string | undefined) ?? join(home.dir, "drills"),
+    const base = join(String(options.out ?? join(home.dir, "drills")), fileNameOf(done.report, installation));
+    const files = await writeReport(done, base);
+    const failureFolder =
+      broken.length > 0 && "faults" in done.report
+        ? await capture?.write(base, done.report, {
+            words: process.argv.slice(2),
+            target: name,
+            options: optionsToRepeat(options),
+            settings: { workload: drillContext.statefulSet, port: ports[0] ?? 0, drill: clientOf(system) },
+          })
+        : undefined;
+    const failure =
+      failureFolder &&
+      `\nFailure ${failureFolder}\n        To make it smaller: coracle failure shrink ${quoted(failureFolder)}`;
+    output.result(
+      { ...done.report, failureFolder },
+      () => `${done.summary}\n\nReport  ${files.join("\n        ")}${failure ?? ""}`,
     );
-    output.result(done.report, () => `${done.summary}\n\nReport  ${files.join("\n        ")}`);
     if (broken.length > 0 || hasNoVerdict) process.exitCode = hasNoVerdict ? NO_VERDICT : 1;
     return done.report;
   } catch (error) {
@@ -169,6 +181,7 @@ const dataChecksOf = (deployment: SystemDeployment, clusterRef: ClusterRef, sign
 });
 
 interface DrillRun {
+  readonly capture: FailureCapture | undefined;
   readonly ownFolder: string;
   readonly dataChecks: DataChecks | undefined;
   readonly drillContext: OpenDrillContext;
@@ -203,7 +216,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues, { service }:
     accept: acceptedOf([...(service?.accept ?? []), ...listOf(options.accept ?? "")]),
     allowExits: service?.allowExits,
   };
-  const isWiping = options.fault === undefined || mayWipe(settings.faults);
+  const isWiping = (options.fault ?? options.sequence) === undefined || mayWipe(settings.faults);
   return async (drillRun) => {
     if (isWiping && plugin.allowWipe && options.context === undefined) writeErr(`${WIPE_NOTICE}\n`);
     const { drillContext: context, system, cluster, signal, record, dataChecks } = drillRun;
@@ -215,17 +228,22 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues, { service }:
       context,
       ...settings,
       ...start,
+      onFailure: (history: DrillHistory) => drillRun.capture?.keep(history),
       onCheck: () => allowBlocking(CHECK_TIMEOUT_MS),
       signal,
     };
     const lineOf = createProgressFormatter();
-    const report = await runInterruptibly(drillRun, titleOf(drillRun, settings.faults, settings.seed), (log, show) => {
-      const progress = (now: DrillProgress): void => {
-        record.progress(now);
-        show(lineOf(now));
-      };
-      return runDrill({ ...drillOptions, dataChecks, report: log, progress });
-    });
+    const report = await runInterruptibly(
+      drillRun,
+      titleOf(drillRun, options.sequence === "none" ? ["no fault"] : settings.faults, settings.seed),
+      (log, show) => {
+        const progress = (now: DrillProgress): void => {
+          record.progress(now);
+          show(lineOf(now));
+        };
+        return runDrill({ ...drillOptions, dataChecks, report: log, progress });
+      },
+    );
     return { report, summary: summaryOf(report), verdict: verdictOf(report), page: pageOf(report) };
   };
 }
@@ -233,6 +251,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues, { service }:
 function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): DrillRunner {
   if (options.duration !== undefined) throw usageError("--duration is for the drills of stores. Here, use --repeat.");
   if (options.accept !== undefined) throw usageError("--accept is for the drills of stores.");
+  if (options.sequence !== undefined) throw usageError("--sequence is for the drills of stores. Here, use --fault.");
   workloadsOf({}, options);
   const { repeat, ...common } = commonSettings(options);
   const named = options.fault === undefined ? usualScenarios(plugin, options) : listOf(options.fault);
@@ -264,7 +283,7 @@ function wipeNotice(usual: readonly string[]): string {
 
 /** Runs the drill under a progress display. `log` prints a line; on a terminal, `show` appends details to it. */
 async function runInterruptibly<T>(
-  { signal, record, calls }: DrillRun,
+  { signal, record, calls, capture }: DrillRun,
   title: string,
   run: (log: (line: string) => void, show: (details: string) => void) => Promise<T>,
 ): Promise<T> {
@@ -277,6 +296,7 @@ async function runInterruptibly<T>(
           last = line;
           log(line);
           record.log(line);
+          capture?.log(line);
           calls.noteProgress();
         };
         const show = (details: string): void => {
@@ -292,86 +312,11 @@ async function runInterruptibly<T>(
   }
 }
 
-function commonSettings(options: OptionValues) {
-  if (options.full && options.fault !== undefined) throw usageError("Give either --full or --fault.");
-  const number = (flag: "repeat" | "timeout" | "hold" | "seed", otherwise: number, max: number): number =>
-    numberOption(`--${flag}`, options[flag], { min: flag === "seed" ? 0 : 1, max, otherwise });
-  return {
-    repeat: number("repeat", 1, 10_000),
-    seed: number("seed", Date.now() % 1_000_000, 2 ** 31),
-    timeoutMs: number("timeout", 330, 86_400) * 1000,
-    holdMs: number("hold", 10, 3600) * 1000,
-  };
-}
+const fileNameOf = ({ system, startedAt }: DrillResult["report"], installation: string | undefined): string =>
+  `${installation ?? system}-${startedAt.replaceAll(/[-:]|\.\d+/g, "")}`;
 
-function drillSettings(options: OptionValues) {
-  const isDefault = options.fault === undefined;
-  // On the embedded cluster, the default plan avoids the kubelet's back-off, for which the usual timeout allows.
-  const shorter = { hold: options.hold ?? "2", timeout: options.timeout ?? (options.context ? undefined : "75") };
-  const { repeat, ...common } = commonSettings(isDefault ? { ...options, ...shorter } : options);
-  const names = listOf(options.fault ?? "").map(faultNamed);
-  return {
-    ...common,
-    isFull: options.full === true,
-    rounds: isDefault ? repeat : undefined,
-    durationMs: options.duration === undefined ? undefined : durationOf(String(options.duration)),
-    faults: Array.from({ length: repeat }, () => names).flat(),
-    clients: numberOption("--clients", options.clients, { min: 1, max: 1000, otherwise: 16 }),
-    shardCounts: options.shards === undefined ? undefined : listOf(options.shards).map(shardCount),
-    mix: mixOf(listOf(options.ops ?? "")),
-  };
-}
-
-function durationOf(text: string): number {
-  const durationMs = parseHumanDurationMs(text);
-  if (durationMs) return durationMs;
-  throw usageError(`--duration takes a time with its unit, such as 10m or 8h, not ${text}.`);
-}
-
-/** Throws a usage error for a workload that the system does not have. */
-function workloadsOf(plugin: Pick<DrillPlugin, "workloads">, { workload }: OptionValues): string[] | undefined {
-  try {
-    return workload === undefined ? undefined : chooseWorkloads(plugin, listOf(workload));
-  } catch (error) {
-    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
-  }
-}
-
-function acceptedOf(names: string[]): string[] {
-  try {
-    requireAcceptable(names);
-    return names;
-  } catch (error) {
-    throw isDrillError(error, "bad-plan") ? usageError(error.message) : error;
-  }
-}
-
-const shardCount = (text: string): number => numberOption("--shards", text, { min: 1, max: 1000, otherwise: 1 });
-
-const listOf = (text: string | boolean): string[] => String(text).split(",").filter(Boolean);
-
-function faultNamed(name: string): FaultName {
-  const found = drillName(name);
-  if (found) return found;
-  throw usageError(`There is no fault ${name}. Faults: ${faultNames.join(", ")}.`);
-}
-
-function mixOf(shares: readonly string[]): Record<string, number> {
-  const entries = shares.map((share) => {
-    const match = /^([\w-]+)=(\d+)$/.exec(share);
-    if (!match) throw usageError(`--ops takes shares such as read=4,write=3, not ${share}.`);
-    return [match[1] as string, Number(match[2])] as const;
-  });
-  return Object.fromEntries(entries);
-}
-
-async function writeReport(
-  { report, page }: DrillResult,
-  installation: string | undefined,
-  folder: string,
-): Promise<string[]> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  const base = join(folder, `${installation ?? report.system}-${report.startedAt.replaceAll(/[-:]|\.\d+/g, "")}`);
+async function writeReport({ report, page }: DrillResult, base: string): Promise<string[]> {
+  await mkdir(dirname(base), { recursive: true, mode: 0o700 });
   const files = [`${base}.json`];
   await writeFile(`${base}.json`, `${JSON.stringify(report, undefined, 2)}\n`);
   if (page !== undefined) {

@@ -10,7 +10,7 @@ export const TASKS: Readonly<Record<string, readonly string[]>> = {
   "Commands to back up and restore": ["backup", "backups", "restore", "promote"],
   "Commands for an emergency": ["accept-loss", "skip-entry"],
   "Commands to inspect a bridge (mezo, mojave)": ["transfer", "audit", "cover"],
-  "Commands to test a failover": ["drill", "fault"],
+  "Commands to test a failover": ["drill", "failure", "fault"],
   "Commands for the embedded cluster": ["cluster", "node", "env", "kubeconfig", "address"],
   "Commands about coracle itself": ["completion", "version"],
 };

@@ -46,6 +46,8 @@ export const READER = "reader";
 export interface RecordedOperation<In = unknown, Out = unknown> extends Operation<In, Out> {
   /** The pod that answered, if the client knows it. */
   readonly member?: string | undefined;
+  /** What was sent for it, as one would type it. */
+  readonly commands?: readonly string[] | undefined;
   /** How the evidence shows an operation of a workload. */
   readonly words?: { readonly request: string; readonly answer: string };
 }
@@ -54,6 +56,9 @@ export interface RecordedOperation<In = unknown, Out = unknown> extends Operatio
 export interface WorkloadOperation<In = unknown, Out = unknown> extends RecordedOperation<In, Out> {
   /** Set if it was not answered, and certainly has no effect. */
   readonly isRefused?: boolean;
+  /** What the client was told in place of an answer, and when. */
+  readonly error?: string;
+  readonly failedAt?: number;
 }
 
 /** One occurrence of an anomaly. */

@@ -41,6 +41,8 @@ export interface ServiceWorkload<In extends WorkloadInput = WorkloadInput, Out =
 /** A client that stays with one member. It is closed after a call has failed. */
 export interface Connection extends ServiceClient {
   close?(): void;
+  /** What the member says that it is. */
+  version?(target: ServiceTarget): Promise<string>;
 }
 
 export interface ProtocolSettings {

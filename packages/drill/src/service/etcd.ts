@@ -95,6 +95,9 @@ class EtcdConnection implements Connection {
   /** A read waits until the member has applied all that is committed. */
   isInSync = (target: ServiceTarget) => this.read(target, "drill:probe").then(() => true);
 
+  /** StatusResponse.version is field 2. */
+  version = async (target: ServiceTarget) => `etcd ${textOf(await this.#to(target).call("Maintenance/Status"), 2)}`;
+
   close = () => this.#channel?.close();
 
   #to({ url }: ServiceTarget): EtcdChannel {

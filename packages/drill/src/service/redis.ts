@@ -28,6 +28,9 @@ export class RedisConnection implements Connection {
   /** Without the AOF, a crash loses all that is newer than the last RDB file, if there is one. */
   isPersistent = async (target: ServiceTarget) =>
     !/^aof_enabled:0/m.test(String(await this.#call(target, "INFO", "persistence")));
+  /** Other servers name the Redis that they are like, and themselves. */
+  version = async (target: ServiceTarget) =>
+    (String(await this.#call(target, "INFO", "server")).match(/^(?!gcc)\w+_version:.*/gm) ?? []).join(", ");
   close = () => void this.#socket?.destroy();
 
   async #info(target: ServiceTarget): Promise<string> {

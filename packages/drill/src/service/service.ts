@@ -60,6 +60,10 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     connect: (access, purpose) => clients.connect(access, purpose),
     connectTo: (access, member) => clients.connectTo(access, member),
     isPersistent: (access, member) => clients.withSession(access, member, (session) => session.isPersistent()),
+    async version(access) {
+      const [member] = access.members();
+      return member && clients.withSession(access, member, (session) => session.version());
+    },
     note: (access) => clients.note(access),
     unsettled: async (access, members) =>
       access.members().length < members ? `${members} members to have an address` : clients.whyNotReady(access),

@@ -52,6 +52,12 @@ export class Session {
     return this.#withTimeout(this.#probeTimeoutMs, ask).catch(() => undefined);
   }
 
+  /** Undefined if the client can't tell, or the member does not. */
+  version(): Promise<string | undefined> {
+    const ask = async (target: ServiceTarget) => (await this.#connection.version?.(target)) || undefined;
+    return this.#withTimeout(this.#probeTimeoutMs, ask).catch(() => undefined);
+  }
+
   perform(key: string, input: ServiceInput, timeoutMs: number): Promise<RegisterOutput> {
     const connection = this.#connection;
     return this.#withTimeout(timeoutMs, async (target) => {

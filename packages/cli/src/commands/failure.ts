@@ -1,0 +1,127 @@
+/** `coracle failure`: checks the history in a failed drill's folder again, or runs that drill again and shrinks it. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { parseHumanDurationMs } from "@coracle/base/duration";
+import { writeErr } from "@coracle/base/terminal";
+import {
+  anomalyLabel,
+  checkProgress,
+  evidenceText,
+  failureOf,
+  isScenarioPlugin,
+  mainAnomalyOf,
+  recheck,
+  repeatsText,
+  setupOf,
+  sizeText,
+} from "@coracle/drill";
+import { drillPluginOf } from "../drill-plugin.ts";
+import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
+import { systemOfFailure } from "../failure/client.ts";
+import { readEntries, readFolder } from "../failure/folder.ts";
+import { objectsToRun } from "../failure/rerun.ts";
+import { ScratchCluster } from "../failure/scratch-cluster.ts";
+import { type ShrinkOptions, ShrinkRun } from "../failure/shrink-run.ts";
+import { numberOption } from "../options.ts";
+import { runStep, throttled } from "../progress.ts";
+import { catchInterrupts } from "../supervision/interrupt.ts";
+import type { CommandContext } from "./types.ts";
+
+const MIN_DURATION_MS = 60_000;
+const MAX_DURATION_MS = 24 * 3_600_000;
+
+/** Sets the exit code to 1 if the history has an anomaly, and otherwise to 3: the drill has failed for something else. */
+export async function check({ options, output }: CommandContext, [dir = ""]: readonly string[]): Promise<void> {
+  const failure = await readFolder(dir);
+  const { record, report } = failure;
+  const plugin = await drillPluginOf(await systemOfFailure(failure, options.client as string | undefined));
+  if (isScenarioPlugin(plugin)) throw usageError("This client has scenarios, and no history to check.");
+  const entries = await readEntries(failure);
+  const { operations, anomalies, undecided } = await runStep(`Check ${entries.length} operations`, async (log) =>
+    recheck(plugin, { entries, rounds: record.rounds }, { accept: report.accept, onProgress: checkProgress(log) }),
+  );
+  const found = anomalies.map(anomalyLabel);
+  const notFound = (report.anomalies ?? []).map(anomalyLabel).filter((name) => !found.includes(name));
+  output.result({ operations, anomalies, undecided, notFound }, () =>
+    [
+      ...anomalies.map((anomaly) => `${evidenceText(report, anomaly)}\n`),
+      `${operations} operations were checked. Found: ${found.join(", ") || "no anomaly"}.`,
+      ...(undecided.length > 0 ? [`The check reached its limit on ${undecided.length} keys.`] : []),
+      ...(notFound.length > 0 ? [`In the report, but not in the history: ${notFound.join(", ")}.`] : []),
+      ...(anomalies.length === 0 ? [`The drill had said: ${report.broken.join(" ")}`] : []),
+    ].join("\n"),
+  );
+  process.exitCode = anomalies.length > 0 ? 1 : NO_VERDICT;
+}
+
+/** Sets the exit code to 3 if no run has shown the anomaly. */
+export async function shrink({ home, options, output }: CommandContext, [dir = ""]: readonly string[]): Promise<void> {
+  const durationMs = durationOf(String(options.duration ?? "10m"));
+  const repeat = numberOption("--repeat", options.repeat, { min: 0, max: 1000, otherwise: 5 });
+  const failure = await readFolder(dir);
+  const { kind, workload } = failure.record.shrunk?.symptom ?? mainAnomalyOf(failure.report) ?? {};
+  const symptom = kind === undefined ? undefined : { kind, workload };
+  const original = symptom && failureOf(failure.report, symptom);
+  if (!symptom || !original) throw new CliError(`${dir} has no anomaly to look for.`, { exitCode: NO_VERDICT });
+  const out = outFolder(dir, options.out as string | undefined);
+  const system = await systemOfFailure(failure, options.client as string | undefined);
+  const objects = await objectsToRun(failure, options.manifests as string | undefined);
+  await ScratchCluster.removeAbandoned(home);
+  using abort = catchInterrupts();
+  const startedAt = performance.now();
+  const settings = { symptom, original, out, durationMs, repeat, signal: abort.signal, step };
+  const run = new ShrinkRun({ home, failure, system, objects }, settings);
+  await run.run();
+  const seconds = Math.round((performance.now() - startedAt) / 1000);
+  const { runs, smallest } = run;
+  const before = { ...original.setup, operations: failure.record.operations };
+  const after = smallest && { ...setupOf(smallest.report), operations: smallest.record.operations };
+  const { command, shrunk } = smallest?.record ?? {};
+  const { repeats, isComplete = false } = shrunk ?? {};
+  const isInterrupted = abort.signal.aborted;
+  const result = {
+    symptom,
+    before,
+    after,
+    repeats,
+    isComplete,
+    isInterrupted,
+    runs,
+    seconds,
+    command,
+    folder: smallest?.dir,
+  };
+  output.result(result, () => {
+    const ending = isInterrupted ? "\nInterrupted. The run under way was stopped, and its cluster removed." : "";
+    if (!after || !repeats)
+      return `None of ${runs} runs in ${seconds} s showed ${anomalyLabel(symptom)}. That does not prove it fixed, since a race may be rare.${ending}`;
+    return [
+      `Anomaly  ${anomalyLabel(symptom)}`,
+      `Before   ${sizeText(before)}`,
+      `After    ${sizeText(after)}`,
+      `Repeats  ${repeatsText(repeats)}`,
+      `Search   ${isComplete ? "complete" : "cut short; shrink the new folder to go on"}; ${runs} runs in ${seconds} s in all`,
+      `Command  ${command}`,
+      `Failure  ${out}${ending}`,
+    ].join("\n");
+  });
+  if (isInterrupted || !smallest) process.exitCode = isInterrupted ? INTERRUPTED : NO_VERDICT;
+}
+
+const step: ShrinkOptions["step"] = async (title, run) => {
+  const said = await runStep(title, (log) => run(throttled(log)), { handlesInterrupt: true });
+  writeErr(`  => ${said}\n`);
+};
+
+function durationOf(text: string): number {
+  const durationMs = parseHumanDurationMs(text) ?? 0;
+  if (durationMs >= MIN_DURATION_MS && durationMs <= MAX_DURATION_MS) return durationMs;
+  throw usageError(`--duration takes a time from 1m to 24h, not ${text}.`);
+}
+
+/** A new one, since it is replaced with each smaller failure. */
+function outFolder(dir: string, given: string | undefined): string {
+  const out = resolve(given ?? `${resolve(dir)}-shrunk`);
+  if (existsSync(out)) throw usageError(`${out} exists already. Nothing was run. Name a new folder: --out FOLDER`);
+  return out;
+}

@@ -1,0 +1,149 @@
+/** The first page of a failure's folder, in Markdown: what a maintainer needs to begin. Pure. */
+import { escapeControls, oneLine } from "@coracle/base/quote";
+import type { Anomaly, RecordedOperation } from "../anomalies/anomaly.ts";
+import { answerText, podOf, requestText } from "../anomalies/words.ts";
+import { faultText } from "../coverage.ts";
+import { anomalyTitle, sinceFaultText } from "../evidence.ts";
+import type { FaultReport } from "../faults/types.ts";
+import type { HistoryEntry } from "../history.ts";
+import { anomalyLabel, type DrillReport } from "../report.ts";
+import { suspectsOf } from "../suspects.ts";
+import { clockText } from "./history-file.ts";
+import { findSymptom, mainAnomalyOf, type Setup, type Symptom, setupOf } from "./shrink.ts";
+
+export interface DrillSize extends Setup {
+  readonly operations: number;
+}
+
+/** What shrinking has done. */
+export interface Shrunk {
+  readonly symptom: Symptom;
+  readonly from: DrillSize;
+  /** Of the runs after the search, with this very drill: how many there were, and how many showed the anomaly. */
+  readonly repeats: { readonly runs: number; readonly failures: number };
+  /** Whether the search came to its end. If not, less may be enough. */
+  readonly isComplete: boolean;
+}
+
+export interface BugReportFacts {
+  readonly command: string;
+  readonly versions: Readonly<Record<string, string>>;
+  /** What the folder lacks, as sentences. */
+  readonly notes: readonly string[];
+  readonly shrunk?: Shrunk | undefined;
+}
+
+const MAX_COMMANDS = 20;
+const MAX_COMMAND_LENGTH = 600;
+const MAX_OTHER_ANOMALIES = 8;
+
+const counted = (count: number, noun: string): string =>
+  `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+const listed = (names: readonly string[], noun: string): string =>
+  names.length === 0 ? `no ${noun}` : `${counted(names.length, noun)} (${names.join(", ")})`;
+
+export const setupText = ({ faults, workloads, clients }: Setup): string =>
+  `${listed(faults, "fault")}, ${listed(workloads, "workload")}, ${counted(clients, "client")}`;
+
+export const sizeText = (size: DrillSize): string => `${setupText(size)}, ${counted(size.operations, "operation")}`;
+
+export const repeatsText = ({ runs, failures }: Shrunk["repeats"]): string =>
+  runs === 0 ? "not measured" : `${failures} of ${counted(runs, "further run")}, each on a new cluster`;
+
+/** Indented, since no text of a service can end such a block. */
+const block = (lines: readonly string[]): string => lines.map((line) => `    ${oneLine(line)}`).join("\n");
+
+export function bugReportOf(report: DrillReport, entries: readonly HistoryEntry[], facts: BugReportFacts): string {
+  const { shrunk } = facts;
+  const anomaly = (shrunk && findSymptom(report, shrunk.symptom)) ?? mainAnomalyOf(report);
+  const others = (report.anomalies ?? []).filter((each) => each !== anomaly).slice(0, MAX_OTHER_ANOMALIES);
+  const suspects = anomaly ? suspectsOf(anomaly, report.faults) : [];
+  const size = sizeText({ ...setupOf(report), operations: entries.length });
+  const sections = [
+    `# ${oneLine(report.system)}: ${anomaly ? anomalyLabel(anomaly) : "a promise broke"}, ${whenText(suspects)}`,
+    oneLine(anomaly?.sentence ?? report.broken.join(" ")),
+    ...(anomaly?.operations.length ? ["## Evidence", EVIDENCE_KEY, block(storyOf(report, anomaly, entries))] : []),
+    ...(anomaly?.log?.length ? ["## The end of its log", block(anomaly.log)] : []),
+    "## Faults",
+    report.faults.map((fault) => faultLine(fault, suspects.includes(fault))).join("\n") || "None was injected.",
+    "## Run it again",
+    block([facts.command]),
+    `This drill had ${size}. Its seed is ${report.seed}, which repeats the faults, but not their timing.`,
+    ...(shrunk ? [shrunkText(shrunk)] : []),
+    block([
+      "coracle failure check .    # checks this history again, without a cluster",
+      "coracle failure shrink .   # runs it again on new clusters, and drops what the anomaly does not need",
+    ]),
+    ...(others.length > 0 ? ["## Also found", others.map(otherLine).join("\n")] : []),
+    "## Versions",
+    Object.entries({
+      Server: report.serverVersion,
+      ...facts.versions,
+      Cluster: report.cluster,
+      Started: report.startedAt,
+    })
+      .filter(([, version]) => version !== undefined)
+      .map(([name, version]) => `- ${oneLine(`${name}: ${version}`)}`)
+      .join("\n"),
+    "## Files",
+    FILES,
+    ...facts.notes.map(oneLine),
+  ];
+  return `${escapeControls(sections.join("\n\n"))}\n`;
+}
+
+const EVIDENCE_KEY = "Times are seconds since the start. `#N` is the operation's number in history.txt.";
+
+const FILES = `| file | has |
+|---|---|
+| report.html, report.json | the anomalies on a timeline, and the whole report |
+| history.txt, history.jsonl | every operation, with its commands and its result or error; the text also has each step of the faults |
+| logs/ | each run of each container, also of deleted pods |
+| manifests/ | the service as it ran, without the values of Secrets |
+| failure.json | what \`coracle failure\` needs |`;
+
+const whenText = ([suspect]: readonly FaultReport[]): string =>
+  suspect ? `around ${oneLine(faultText(suspect))}` : "without a fault";
+
+const otherLine = (anomaly: Anomaly): string => `- ${oneLine(`${anomalyTitle(anomaly)}: ${anomaly.sentence}`)}`;
+
+function faultLine(report: FaultReport, isSuspect: boolean): string {
+  const { atMs, how, newLeader, electedMs, formerLeader = report.target } = report;
+  const name = isSuspect ? `**${faultText(report)}**` : faultText(report);
+  const unsettled = report.isUnsettled ? " The service had not recovered when the drill ended." : "";
+  const successor = newLeader && electedMs !== undefined && `, and ${newLeader} from ${clockText(atMs + electedMs)}`;
+  return `- ${oneLine(`${clockText(atMs)} ${name}${how && `: ${how}`}. ${formerLeader} led before${successor || ""}.${unsettled}`)}`;
+}
+
+function shrunkText({ from, repeats, isComplete }: Shrunk): string {
+  const limit = isComplete ? "No smaller drill that was tried showed it." : "The search was cut short, so less may do.";
+  return `It was shrunk from ${sizeText(from)}. ${limit} Repeats: ${repeatsText(repeats)}.`;
+}
+
+/** In the anomaly's own order, to which its sentence may refer as T1, T2 and so on. */
+function storyOf(report: DrillReport, { operations, workload }: Anomaly, entries: readonly HistoryEntry[]): string[] {
+  return operations.flatMap((operation, n) => {
+    const at = entries.findIndex(
+      (each) => each.calledAt === operation.calledAt && each.client === operation.client && each.workload === workload,
+    );
+    const { endedAt, error } = entries[at] ?? {};
+    const when = `${clockText(operation.calledAt)}..${clockText(endedAt)}`;
+    const since = report.faults.length > 0 ? `, ${sinceFaultText(report, operation.calledAt)}` : "";
+    return [
+      ...(n > 0 ? [""] : []),
+      `T${n + 1} (#${at + 1}) ${when}, client ${operation.client} at ${podOf(operation)}${since}`,
+      ...commandLines(operation).map((line) => `  ${line}`),
+      `  => ${answerText(operation)}${error ? `: ${error}` : ""}`,
+    ];
+  });
+}
+
+function commandLines(operation: RecordedOperation): string[] {
+  const { commands = [] } = operation;
+  if (commands.length === 0) return [`# ${operation.key}: ${requestText(operation)}`];
+  const lines = commands.map((each) =>
+    each.length > MAX_COMMAND_LENGTH ? `${each.slice(0, MAX_COMMAND_LENGTH)}...` : each,
+  );
+  const more = lines.length - MAX_COMMANDS;
+  return more > 1 ? lines.toSpliced(MAX_COMMANDS / 2, more, `# ${more} more`) : lines;
+}
