@@ -1,7 +1,7 @@
 /**
  * Measures how far `coracle failure shrink` shrinks real failures: that of Redis with Sentinel, and those of mutants.
  *
- *     npm run bench -- shrink [--only NAME,NAME] [--seed 1]
+ *     npm run bench -- shrink [--only NAME,NAME] [--seed 1] [--repeat 5]
  *
  * It prints a row for each, and leaves the folders in out/shrink.
  */
@@ -20,12 +20,13 @@ const REDIS = "redis-sentinel";
 const USUAL = [REDIS, "reads-trust-lease", "stream-id-from-own-clock", "forwarded-twice", "leases-end-at-failover"];
 const OUT = join(root, "bench/out/shrink");
 
-const options = parseOptions({ only: USUAL.join(","), seed: 1 });
+const options = parseOptions({ only: USUAL.join(","), seed: 1, repeat: 5 });
 const names = choose("failure", options.only, [REDIS, ...MUTANTS.map(({ name }) => name)]);
 
 interface Result extends Partial<Pick<Shrunk, "repeats">> {
   readonly before: Shrunk["from"];
   readonly after?: Shrunk["from"];
+  readonly symptom: Shrunk["symptom"];
   readonly runs: number;
   readonly seconds: number;
 }
@@ -42,13 +43,19 @@ async function rowOf({ coracle }: Cluster, name: string, target: string): Promis
   const report: Partial<DrillReport & { failureFolder: string }> = JSON.parse(drill.stdout || "{}");
   if (!report.failureFolder) return [name, `no failure: ${drill.stderr.trim().split("\n").at(-1)}`];
   const check = JSON.parse((await coracle("failure", "check", report.failureFolder, "--json")).stdout);
-  const { stdout, stderr } = await coracle("failure", "shrink", report.failureFolder, "--json");
+  const { stdout, stderr } = await coracle(
+    "failure",
+    "shrink",
+    report.failureFolder,
+    `--repeat=${options.repeat}`,
+    "--json",
+  );
   process.stderr.write(stderr);
-  const { before, after, repeats, runs, seconds }: Result = JSON.parse(stdout);
+  const { symptom, before, after, repeats, runs, seconds }: Result = JSON.parse(stdout);
   const isSame = JSON.stringify(check.anomalies.map(sentenceOf)) === JSON.stringify(report.anomalies?.map(sentenceOf));
   return [
     name,
-    `${report.anomalies?.[0]?.kind}`,
+    `${symptom.kind}${symptom.workload ? ` in ${symptom.workload}` : ""}`,
     isSame ? "the same" : `differs: ${check.notFound.join(", ")}`,
     sizeText(before),
     sizeText(after),

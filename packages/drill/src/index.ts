@@ -72,6 +72,7 @@ export {
   type Symptom,
   setupOf,
   shrink,
+  symptomsOf,
 } from "./failure/shrink.ts";
 export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";

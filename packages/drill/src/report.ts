@@ -198,8 +198,13 @@ export const RUN_ANYWAY = "To run it anyway: --fault";
 export const skippedText = (fault: string, reason: string): string =>
   `${fault} ${reason.includes(RUN_ANYWAY) ? "was skipped" : "can't take effect here"}: ${reason}`;
 
-export const anomalyLabel = ({ kind, workload }: Pick<Anomaly, "kind" | "workload">): string =>
-  `${anomalyName(kind)}${workload ? ` in ${workload}` : ""}`;
+export const anomalyLabel = ({
+  kind,
+  workload,
+}: {
+  readonly kind: string;
+  readonly workload?: string | undefined;
+}): string => `${anomalyName(kind)}${workload ? ` in ${workload}` : ""}`;
 
 /** The verdict in a sentence or two. */
 export function verdictOf(report: DrillReport): string {

@@ -10,7 +10,7 @@ const whole: Setup = { faults, workloads: ["locks", "lists", "streams"], clients
 function run(fails: (setup: Setup, nthTry: number) => boolean, workload?: string) {
   const failureAt = (setup: Setup): Failure => ({
     setup,
-    workload,
+    symptom: { kind: "lost-write", workload },
     suspects: setup.faults.length > 0 ? [setup.faults.length - 1] : [],
   });
   const tried: string[] = [];
@@ -26,10 +26,10 @@ function run(fails: (setup: Setup, nthTry: number) => boolean, workload?: string
 }
 
 describe("shrinking", () => {
-  it("needs five runs if the evidence points to the right fault", () => {
+  it("needs four runs if the evidence points to the right fault", () => {
     expect(run(({ faults }) => faults.includes("wipe"), "lists")).toEqual({
       result: { faults: ["wipe"], workloads: ["lists"], clients: 1 },
-      runs: 5,
+      runs: 4,
     });
   });
 
@@ -57,8 +57,14 @@ describe("shrinking", () => {
     expect(result).toEqual({ faults: ["wipe"], workloads: [], clients: 1 });
   });
 
+  it("tries a short drill again before it tries a long one", () => {
+    const search = shrink({ setup: whole, symptom: { kind: "lost-write" }, suspects: [7] });
+    const lengths = Array.from({ length: 6 }, () => (search.next().value as Setup).faults.length);
+    expect(lengths).toEqual([1, 2, 1, 1, 2, 2]);
+  });
+
   it("has no result if no run fails, and the whole drill if only that does", () => {
-    expect(run(() => false)).toEqual({ result: undefined, runs: 10 });
+    expect(run(() => false)).toEqual({ result: undefined, runs: 9 });
     expect(run((setup) => JSON.stringify(setup) === JSON.stringify(whole)).result).toEqual(whole);
   });
 });
@@ -70,7 +76,7 @@ it("only the same kind of anomaly in the same workload is the same failure", () 
     faults: [10, 20, 30].map((atMs) => ({ fault: "kill", atMs })),
     anomalies: [{ kind: "lost-item", workload: "lists", sentence: "", count: 1, operations }],
   } as unknown as DrillReport;
-  expect(failureOf(report, { kind: "lost-item", workload: "lists" })?.suspects).toEqual([1]);
-  expect(failureOf(report, { kind: "lost-item", workload: "streams" })).toBeUndefined();
-  expect(failureOf(report, { kind: "lost-write", workload: "lists" })).toBeUndefined();
+  expect(failureOf(report, [{ kind: "lost-item", workload: "lists" }])?.suspects).toEqual([1]);
+  expect(failureOf(report, [{ kind: "lost-item", workload: "streams" }])).toBeUndefined();
+  expect(failureOf(report, [{ kind: "lost-write", workload: "lists" }])).toBeUndefined();
 });

@@ -9,11 +9,11 @@ import {
   evidenceText,
   failureOf,
   isScenarioPlugin,
-  mainAnomalyOf,
   recheck,
   repeatsText,
   setupOf,
   sizeText,
+  symptomsOf,
 } from "@coracle/drill";
 import { drillPluginOf } from "../drill-plugin.ts";
 import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
@@ -59,17 +59,17 @@ export async function shrink({ home, options, output }: CommandContext, [dir = "
   const durationMs = durationOf(String(options.duration ?? "10m"));
   const repeat = numberOption("--repeat", options.repeat, { min: 0, max: 1000, otherwise: 5 });
   const failure = await readFolder(dir);
-  const { kind, workload } = failure.record.shrunk?.symptom ?? mainAnomalyOf(failure.report) ?? {};
-  const symptom = kind === undefined ? undefined : { kind, workload };
-  const original = symptom && failureOf(failure.report, symptom);
-  if (!symptom || !original) throw new CliError(`${dir} has no anomaly to look for.`, { exitCode: NO_VERDICT });
+  const pinned = failure.record.shrunk?.symptom;
+  const symptoms = pinned ? [pinned] : symptomsOf(failure.report);
+  const original = failureOf(failure.report, symptoms);
+  if (!original) throw new CliError(`${dir} has no anomaly to look for.`, { exitCode: NO_VERDICT });
   const out = outFolder(dir, options.out as string | undefined);
   const system = await systemOfFailure(failure, options.client as string | undefined);
   const objects = await objectsToRun(failure, options.manifests as string | undefined);
   await ScratchCluster.removeAbandoned(home);
   using abort = catchInterrupts();
   const startedAt = performance.now();
-  const settings = { symptom, original, out, durationMs, repeat, signal: abort.signal, step };
+  const settings = { symptoms, original, out, durationMs, repeat, signal: abort.signal, step };
   const run = new ShrinkRun({ home, failure, system, objects }, settings);
   await run.run();
   const seconds = Math.round((performance.now() - startedAt) / 1000);
@@ -77,7 +77,7 @@ export async function shrink({ home, options, output }: CommandContext, [dir = "
   const before = { ...original.setup, operations: failure.record.operations };
   const after = smallest && { ...setupOf(smallest.report), operations: smallest.record.operations };
   const { command, shrunk } = smallest?.record ?? {};
-  const { repeats, isComplete = false } = shrunk ?? {};
+  const { repeats, isComplete = false, symptom = original.symptom } = shrunk ?? {};
   const isInterrupted = abort.signal.aborted;
   const result = {
     symptom,
@@ -94,7 +94,7 @@ export async function shrink({ home, options, output }: CommandContext, [dir = "
   output.result(result, () => {
     const ending = isInterrupted ? "\nInterrupted. The run under way was stopped, and its cluster removed." : "";
     if (!after || !repeats)
-      return `None of ${runs} runs in ${seconds} s showed ${anomalyLabel(symptom)}. That does not prove it fixed, since a race may be rare.${ending}`;
+      return `None of ${runs} runs in ${seconds} s showed ${symptoms.map(anomalyLabel).join(" or ")}. That does not prove it fixed, since a race may be rare.${ending}`;
     return [
       `Anomaly  ${anomalyLabel(symptom)}`,
       `Before   ${sizeText(before)}`,

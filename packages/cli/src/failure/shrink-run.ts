@@ -22,7 +22,8 @@ const SEARCH_SHARE = 0.65;
 const CLEAN_UP_MS = 15_000;
 
 export interface ShrinkOptions {
-  readonly symptom: Symptom;
+  /** The first run that shows one of these decides which must stay. */
+  readonly symptoms: readonly Symptom[];
   readonly original: Failure;
   /** Where the smallest failure goes. */
   readonly out: string;
@@ -71,7 +72,7 @@ export class ShrinkRun {
   }
 
   async #try(title: string, setup: Setup, share: number, mayKeep: boolean): Promise<Failure | undefined | "stopped"> {
-    const { durationMs, symptom, step } = this.#options;
+    const { durationMs, symptoms, step } = this.#options;
     const leftMs = Math.floor(this.#startedAt + share * durationMs - CLEAN_UP_MS - performance.now());
     if (leftMs <= 0 || this.#options.signal.aborted) return "stopped";
     const stop = new AbortController();
@@ -85,13 +86,13 @@ export class ShrinkRun {
       this.runs++;
       if ("problem" in result) return result.problem;
       const { report } = result;
-      const failure = failureOf(report, symptom);
+      const failure = failureOf(report, this.#best ? [this.#best.symptom] : symptoms);
       const other = mainAnomalyOf(report);
       if (!failure) return other ? `not the same: ${anomalyLabel(other)}` : "no anomaly";
       outcome = failure;
       if (mayKeep && (!this.#best || isSmaller(failure.setup, this.#best.setup)))
         await this.#keep(failure, report.failureFolder);
-      return `the same anomaly: ${anomalyLabel(symptom)}`;
+      return `the same anomaly: ${anomalyLabel(failure.symptom)}`;
     };
     await step(
       `${title}, after ${Math.round((performance.now() - this.#startedAt) / 1000)} of ${durationMs / 1000} s: ${setupText(setup)}`,
@@ -125,8 +126,8 @@ export class ShrinkRun {
 
   async #update(change: Partial<Shrunk>): Promise<void> {
     this.#state = { ...this.#state, ...change };
-    if (!this.smallest) return;
-    const { symptom, original } = this.#options;
+    if (!this.smallest || !this.#best) return;
+    const [{ symptom }, { original }] = [this.#best, this.#options];
     const { shrunk: earlier, operations } = this.#rerun.failure.record;
     const shrunk = { symptom, from: earlier?.from ?? { ...original.setup, operations }, ...this.#state };
     this.smallest = { ...this.smallest, record: { ...this.smallest.record, shrunk } };

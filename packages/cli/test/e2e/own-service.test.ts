@@ -26,7 +26,7 @@ async function drill(example: string, options: string) {
   return {
     folder,
     code,
-    report: JSON.parse(stdout) as DrillReport,
+    report: JSON.parse(stdout) as DrillReport & { readonly failureFolder?: string },
     page: await readFile(join(folder, "out", page), "utf8"),
   };
 }
@@ -45,10 +45,31 @@ it.runIf(program("etcd") && allowsPodNetworks())(
   },
 );
 
-it.runIf(program("redis-server"))("Redis loses what a deposed master acknowledges", async ({ expect }) => {
-  const { code, report, page } = await drill("redis-sentinel", "--fault pause");
-  const [lost] = report.lostWrites;
-  expect(lost).toMatchObject({ input: { op: "set" } });
-  expect([code, report.isLinearizable, report.gaveUp]).toEqual([1, false, undefined]);
-  expect(page).toContain(`<td>${lost?.key}</td>`);
-});
+it.runIf(program("redis-server"))(
+  "Redis loses what a deposed master acknowledges, and the failure is a folder",
+  async ({ expect }) => {
+    const { code, report, page } = await drill("redis-sentinel", "--fault pause");
+    const [lost] = report.lostWrites;
+    expect(lost).toMatchObject({ input: { op: "set" } });
+    expect([code, report.isLinearizable, report.gaveUp]).toEqual([1, false, undefined]);
+    expect(page).toContain(`<td>${lost?.key}</td>`);
+
+    const failure = String(report.failureFolder);
+    const read = (file: string) => readFile(join(failure, file), "utf8");
+    expect(await read("README.md")).toMatch(/SET drill:.*pause of redis-0.*--seed \d+.*redis_version/s);
+    expect(await read("history.txt")).toContain(`SET ${lost?.key} `);
+    expect(await read("logs/sentinel-0.sentinel.1.log")).toContain("+switch-master");
+    const check = await coracle.sh(`coracle failure check ${failure} --json`);
+    expect([check.code, JSON.parse(check.stdout).anomalies[0].sentence]).toEqual([1, report.anomalies?.[0]?.sentence]);
+
+    const shrink = await coracle.sh(`
+    coracle failure shrink ${failure} --json &
+    while kill -0 $! && ! grep -qs shrunk ${failure}-shrunk/failure.json; do sleep 0.1; done
+    kill -TERM $!; wait $!`);
+    expect([shrink.code, JSON.parse(shrink.stdout)]).toMatchObject([
+      130,
+      { after: { faults: ["pause"] }, isInterrupted: true, folder: `${failure}-shrunk` },
+    ]);
+    expect(await readdir(join(coracle.home, "drills"))).not.toContainEqual(expect.stringMatching(/^shrink-/));
+  },
+);

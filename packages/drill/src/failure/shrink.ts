@@ -20,14 +20,13 @@ export interface Setup {
 /** A drill that showed the anomaly. */
 export interface Failure {
   readonly setup: Setup;
-  /** The workload that found it. */
-  readonly workload?: string | undefined;
+  readonly symptom: Symptom;
   /** The places in `setup.faults` of the faults that matter, the likeliest first. */
   readonly suspects: readonly number[];
 }
 
 /** What two runs must share to count as the same failure. */
-export type Symptom = Pick<Anomaly, "kind" | "workload">;
+export type Symptom = Pick<Anomaly, "kind"> & { readonly workload?: string | undefined };
 
 type Seen = Pick<DrillReport, "anomalies" | "faults" | "workloads" | "clients">;
 
@@ -51,20 +50,26 @@ export const setupOf = ({ faults, workloads = [], clients }: Seen): Setup => ({
   clients,
 });
 
-/** Undefined unless the report has the symptom. */
-export function failureOf(report: Seen, symptom: Symptom): Failure | undefined {
-  const anomaly = findSymptom(report, symptom);
+/** The most telling first. One bug often has several, and the first may be the rarest. */
+export const symptomsOf = (report: Seen): Symptom[] =>
+  findingsOf(report).map(({ kind, workload }) => ({ kind, workload }));
+
+/** For the first of `symptoms` that the report has; undefined if it has none. */
+export function failureOf(report: Seen, symptoms: readonly Symptom[]): Failure | undefined {
+  const symptom = symptoms.find((each) => findSymptom(report, each));
+  const anomaly = symptom && findSymptom(report, symptom);
   if (!anomaly) return undefined;
   const suspects = suspectsOf(anomaly, report.faults).map((fault) => report.faults.indexOf(fault));
-  return { setup: setupOf(report), workload: anomaly.workload, suspects };
+  return { setup: setupOf(report), symptom, suspects };
 }
 
 /** Fewer faults count most, then fewer workloads, then fewer clients. */
 export const isSmaller = (a: Setup, b: Setup): boolean =>
   (a.faults.length - b.faults.length || a.workloads.length - b.workloads.length || a.clients - b.clients) < 0;
 
-/** One miss says little about a race. */
+/** One miss says little about a race. Until a run has failed there is no result at all, so the guesses get more. */
 const TRIES = 2;
+const TRIES_OF_GUESSES = 3;
 
 /** Yields each drill to run, and is resumed with its failure, or with undefined if the anomaly was not there. */
 export type Shrinking = Generator<Setup, Failure | undefined, Failure | undefined>;
@@ -72,55 +77,50 @@ export type Shrinking = Generator<Setup, Failure | undefined, Failure | undefine
 /** Returns the smallest failure, or undefined if no run has failed, not even that of the whole drill. */
 export function* shrink(original: Failure): Shrinking {
   const misses = new Map<string, number>();
-  const missesOf = (setup: Setup): number =>
-    misses.get(JSON.stringify([setup.faults, setup.workloads, setup.clients])) ?? 0;
+  const idOf = ({ faults, workloads, clients }: Setup): string => JSON.stringify([faults, workloads, clients]);
+  const missesOf = (setup: Setup): number => misses.get(idOf(setup)) ?? 0;
+  // Each fault takes about as long as a start. So a short drill gets its second try before a long one gets its first.
+  const costOf = (setup: Setup): number => (1 + Math.max(1, setup.faults.length)) * (1 + missesOf(setup));
   let best: Failure | undefined;
   for (;;) {
-    const known = best ?? original;
-    const smaller = candidatesOf(known).filter((setup) => isSmaller(setup, known.setup));
-    const open = (best ? smaller : withWhole(smaller, original)).filter((setup) => missesOf(setup) < TRIES);
-    // Each gets its first try before any gets a second.
-    const next = open.find((setup) => missesOf(setup) === 0) ?? open[0];
+    const candidates = best ? smallerThan(best) : [...guessesOf(original), original.setup];
+    const tries = best ? TRIES : TRIES_OF_GUESSES;
+    const [next] = candidates.filter((setup) => missesOf(setup) < tries).sort((a, b) => costOf(a) - costOf(b));
     if (!next) return best;
     const failure = yield next;
     if (failure && (!best || isSmaller(failure.setup, best.setup))) best = failure;
-    else misses.set(JSON.stringify([next.faults, next.workloads, next.clients]), missesOf(next) + 1);
+    else misses.set(idOf(next), missesOf(next) + 1);
   }
 }
 
-/** So many guesses are tried before it is known that the failure repeats at all. */
-const GUESSES = 4;
-
-function withWhole(smaller: readonly Setup[], { setup }: Failure): Setup[] {
-  const distinct = [...new Map(smaller.map((each) => [JSON.stringify(each), each])).values()];
-  return [...distinct.slice(0, GUESSES), setup];
+/** Only faults are left out: workloads and clients cost no time, and make a race likelier. */
+function guessesOf({ setup, suspects }: Failure): Setup[] {
+  const [first = -1] = suspects;
+  const places = [
+    [first],
+    ...suspects.slice(1, 2).map((other) => [other]),
+    // A fault may only bring to light what the one before it has done.
+    suspects.length > 1 ? suspects.slice(0, 2) : [first - 1, first],
+    [...setup.faults.keys()].filter((n) => n <= Math.max(-1, ...suspects)),
+  ];
+  return places.map((kept) => ({ ...setup, faults: setup.faults.filter((_, n) => kept.includes(n)) }));
 }
 
 /** The boldest first. */
-function candidatesOf({ setup, workload, suspects }: Failure): Setup[] {
-  const { faults, clients } = setup;
-  const own = setup.workloads.filter((name) => name === workload);
-  const keeping = (places: readonly number[]): FaultName[] => faults.filter((_, n) => places.includes(n));
-  const [first = -1] = suspects;
-  const guesses = [
-    keeping([first]),
-    ...suspects.slice(1, 2).map((other) => keeping([other])),
-    // A fault may only bring to light what the one before it has done.
-    keeping(suspects.length > 1 ? suspects.slice(0, 2) : [first - 1, first]),
-    faults.slice(0, Math.max(-1, ...suspects) + 1),
-  ];
-  const withFaults = (some: readonly FaultName[]): Setup => ({ faults: some, workloads: own, clients });
+function smallerThan(failure: Failure): Setup[] {
+  const { setup, symptom } = failure;
+  const keeping = (others: readonly string[]): Setup => ({
+    ...setup,
+    workloads: setup.workloads.filter((name) => name === symptom.workload || others.includes(name)),
+  });
   return [
-    ...guesses.map(withFaults),
-    withFaults(faults),
-    withFaults([]),
-    ...reductionsOf(faults).map((some) => ({ ...setup, faults: some })),
-    ...[1, Math.ceil(clients / 4), Math.ceil(clients / 2)].map((count) => ({ ...setup, clients: count })),
-    ...reductionsOf(setup.workloads.filter((name) => name !== workload)).map((others) => ({
-      ...setup,
-      workloads: setup.workloads.filter((name) => name === workload || others.includes(name)),
-    })),
-  ];
+    ...guessesOf(failure),
+    { ...keeping([]), clients: 1 },
+    ...reductionsOf(setup.faults).map((faults) => ({ ...setup, faults })),
+    keeping([]),
+    ...[1, Math.ceil(setup.clients / 4), Math.ceil(setup.clients / 2)].map((clients) => ({ ...setup, clients })),
+    ...reductionsOf(setup.workloads.filter((name) => name !== symptom.workload)).map(keeping),
+  ].filter((each) => isSmaller(each, setup));
 }
 
 /** The list without each of its halves, then without each quarter, and so on down to single items. */
