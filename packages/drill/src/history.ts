@@ -15,6 +15,8 @@ export interface HistoryEntry {
   readonly input: unknown;
   /** As one would type them. Absent if the drill can't see them, as in a user's module. */
   readonly commands?: readonly string[] | undefined;
+  /** The reply to each command, in the protocols whose replies are text. A long one is cut. */
+  readonly replies?: readonly string[] | undefined;
   readonly calledAt: number;
   /** When the answer or the error came. */
   readonly endedAt?: number | undefined;
@@ -74,8 +76,8 @@ export class RoundLog {
 }
 
 function entryOf(operation: WorkloadOperation): HistoryEntry {
-  const { client, member, key, input, commands, calledAt, returnedAt, output, error, failedAt } = operation;
-  const call = { client, member, key, input, commands, calledAt };
+  const { client, member, key, input, commands, replies, calledAt, returnedAt, output, error, failedAt } = operation;
+  const call = { client, member, key, input, commands, replies: replies?.length ? replies : undefined, calledAt };
   if (isAnswered(operation)) return { ...call, endedAt: returnedAt, outcome: "done", output };
   return { ...call, endedAt: failedAt, outcome: operation.isRefused ? "refused" : "unknown", error };
 }

@@ -57,6 +57,8 @@ export type Outcome<Out> = Answer<Out> & {
   readonly member?: string | undefined;
   /** What a workload's client has sent for the operation, as one would type it. */
   readonly commands?: readonly string[];
+  /** The reply to each of them, as JSON, if the client notes it. */
+  readonly replies?: readonly string[];
 };
 
 type Answer<Out> =

@@ -336,8 +336,13 @@ class Runner {
         else this.answers++;
         failures = outcome.kind === "done" ? 0 : failures + 1;
         const answer = outcome.kind === "done" && { returnedAt: this.#options.now(), output: outcome.output };
-        const { member, commands } = outcome;
-        Object.assign(operation, answer, { member, commands }, outcome.kind === "refused" && { isRefused: true });
+        const { member, commands, replies } = outcome;
+        Object.assign(
+          operation,
+          answer,
+          { member, commands, replies },
+          outcome.kind === "refused" && { isRefused: true },
+        );
         step = script.next(outcome);
       }
       return step.done === true;

@@ -39,5 +39,6 @@ it("an outcome has the operation's own commands, also after an error, and not th
     expect(await client.perform("k", { op: "multi" }, new AbortController().signal)).toMatchObject({
       reason: "READONLY",
       commands: ["MULTI", "EXEC"],
+      replies: ['"OK"', '"(error) READONLY"'],
     });
 });

@@ -15,7 +15,7 @@ import {
   pageOf,
 } from "@coracle/drill";
 import { stringify } from "yaml";
-import type { SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { isEmbeddedCluster } from "../doctor/cluster-facts.ts";
 import { isProtocol } from "../folder-settings.ts";
 import { isPodOf } from "../objects.ts";
@@ -114,14 +114,14 @@ export class FailureCapture implements Disposable {
   }
 
   async #record(report: DrillReport, facts: DrillFacts, runs: readonly ContainerRun[], redaction: Redaction) {
-    const { kube, system, items } = this.#deployment;
+    const { kube, system } = this.#deployment;
     const { words, target, options, settings } = facts;
     const { entries, rounds, leftOut } = this.#history;
     const server = await kube.raw<{ gitVersion?: string }>({ method: "GET", path: "/version" }).catch(() => undefined);
     const hasSeed = words.some((word) => /^--seed(=|$)/.test(word));
     // In a drill with a duration, each round has the next seed.
     const seed = hasSeed ? [] : ["--seed", String(report.seed - (report.earlier?.rounds ?? 0))];
-    const namespace = items.find(({ object }) => object.metadata.name === settings.workload)?.namespace ?? "default";
+    const namespace = namespaceOf(this.#deployment);
     const isEmbedded = await isEmbeddedCluster(kube).catch(() => false);
     const imageText = ({ image, imageId }: ContainerRun): string =>
       `${image} (${isEmbedded ? "run as this machine's program, whatever the tag" : imageId})`;

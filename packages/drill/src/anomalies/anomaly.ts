@@ -48,6 +48,7 @@ export interface RecordedOperation<In = unknown, Out = unknown> extends Operatio
   readonly member?: string | undefined;
   /** What was sent for it, as one would type it. */
   readonly commands?: readonly string[] | undefined;
+  readonly replies?: readonly string[] | undefined;
   /** How the evidence shows an operation of a workload. */
   readonly words?: { readonly request: string; readonly answer: string };
 }

@@ -35,6 +35,7 @@ export interface BugReportFacts {
 
 const MAX_COMMANDS = 20;
 const MAX_COMMAND_LENGTH = 600;
+const MAX_REPLY_LENGTH = 160;
 const MAX_OTHER_ANOMALIES = 8;
 
 const counted = (count: number, noun: string): string =>
@@ -92,7 +93,8 @@ export function bugReportOf(report: DrillReport, entries: readonly HistoryEntry[
   return `${escapeControls(sections.join("\n\n"))}\n`;
 }
 
-const EVIDENCE_KEY = "Times are seconds since the start. `#N` is the operation's number in history.txt.";
+const EVIDENCE_KEY =
+  "Times are seconds since the start. `#N` is the operation's number in history.txt, `->` a reply, and `=>` what was checked.";
 
 const FILES = `| file | has |
 |---|---|
@@ -133,7 +135,7 @@ function storyOf(report: DrillReport, { operations, workload }: Anomaly, entries
       ...(n > 0 ? [""] : []),
       `T${n + 1} (#${at + 1}) ${when}, client ${operation.client} at ${podOf(operation)}${since}`,
       ...commandLines(operation).map((line) => `  ${line}`),
-      `  => ${answerText(operation)}${error ? `: ${error}` : ""}`,
+      `  => ${answerText(operation) || "done"}${error ? `: ${error}` : ""}`,
     ];
   });
 }
@@ -141,9 +143,11 @@ function storyOf(report: DrillReport, { operations, workload }: Anomaly, entries
 function commandLines(operation: RecordedOperation): string[] {
   const { commands = [] } = operation;
   if (commands.length === 0) return [`# ${operation.key}: ${requestText(operation)}`];
-  const lines = commands.map((each) =>
-    each.length > MAX_COMMAND_LENGTH ? `${each.slice(0, MAX_COMMAND_LENGTH)}...` : each,
-  );
+  const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length)}...` : text);
+  const lines = commands.map((command, n) => {
+    const reply = operation.replies?.[n];
+    return `${cut(command, MAX_COMMAND_LENGTH)}${reply ? `  -> ${cut(reply, MAX_REPLY_LENGTH)}` : ""}`;
+  });
   const more = lines.length - MAX_COMMANDS;
   return more > 1 ? lines.toSpliced(MAX_COMMANDS / 2, more, `# ${more} more`) : lines;
 }

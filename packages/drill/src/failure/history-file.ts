@@ -76,7 +76,9 @@ export function entryText(entry: HistoryEntry, number: number, maxLength: number
   const { workload, client, member = "-", commands, key, input, outcome, output, error = "" } = entry;
   const cut = (text: string): string => oneLine(text.length > maxLength ? `${text.slice(0, maxLength)}...` : text);
   const who = `${workload ? `${workload}/` : ""}${client} at ${member}`;
-  const sent = commands?.length ? commands : [`# ${key} ${jsonOf(input)}`];
+  const withReply = (command: string, n: number): string =>
+    entry.replies?.[n] === undefined ? command : `${command}  -> ${cut(entry.replies[n])}`;
+  const sent = commands?.length ? commands.map(withReply) : [`# ${key} ${jsonOf(input)}`];
   const failure = outcome === "refused" ? "refused, so without effect" : "outcome unknown";
   const answer = outcome === "done" ? jsonOf(output ?? null) : `${failure}: ${error}`;
   const head = `#${number} ${clockText(entry.calledAt)}..${clockText(entry.endedAt)} ${oneLine(who)}`;
@@ -88,7 +90,7 @@ const MAX_ANSWER_LENGTH = 300;
 
 /** The operations and the events, in the order of their beginnings. */
 export function* historyText(entries: readonly HistoryEntry[], events: readonly DrillEvent[]): Generator<string> {
-  yield "# NUMBER SENT..ENDED (seconds) CLIENT at POD: COMMANDS => RESULT. Line NUMBER of history.jsonl has the whole result.";
+  yield "# NUMBER SENT..ENDED (seconds) CLIENT at POD: COMMAND -> REPLY => RESULT. Line NUMBER of history.jsonl has more of a long one.";
   const pending = events.toSorted((a, b) => b.atMs - a.atMs);
   function* eventsUntil(ms: number): Generator<string> {
     for (let next = pending.at(-1); next && next.atMs <= ms; next = pending.at(-1))

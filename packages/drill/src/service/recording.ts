@@ -2,14 +2,33 @@
 import { etcdctlText, redisText } from "./command-text.ts";
 import { EtcdChannel } from "./etcd.ts";
 
+/** Enough for the final read of a queue, in most rounds. */
+const MAX_REPLY_LENGTH = 16_000;
+
+export interface Sent {
+  readonly commands: string[];
+  /** In Redis' protocol, as far as they have come. */
+  readonly replies: string[];
+}
+
+function replyText(reply: unknown): string {
+  const text = JSON.stringify(reply, (_, each: unknown) => (each instanceof Error ? `(error) ${each.message}` : each));
+  return text?.length > MAX_REPLY_LENGTH ? `${text.slice(0, MAX_REPLY_LENGTH)}...` : String(text);
+}
+
 /** Returns the channel through which to send the operation. A module's own calls can't be seen. */
-export function recording<Channel>(channel: Channel, commands: string[]): Channel {
+export function recording<Channel>(channel: Channel, { commands, replies }: Sent): Channel {
   if (channel instanceof EtcdChannel)
     channel.onRequest = (method, request) => commands.push(etcdctlText(method, request));
   if (typeof channel !== "function") return channel;
-  const call = (...words: readonly string[]): unknown => {
-    commands.push(redisText(words));
-    return channel(...words);
+  const call = (...words: readonly string[]): Promise<unknown> => {
+    const at = commands.push(redisText(words)) - 1;
+    const reply: Promise<unknown> = channel(...words);
+    const note = (value: unknown): void => {
+      replies[at] = replyText(value);
+    };
+    reply.then(note, note);
+    return reply;
   };
   return call as Channel;
 }

@@ -5,7 +5,7 @@ import type { Access } from "../../plugin.ts";
 import { timeLimitMs } from "../../time-limit.ts";
 import { reasonOf } from "../../wait.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { recording } from "../recording.ts";
+import { recording, type Sent } from "../recording.ts";
 import type { RedisReply } from "../redis.ts";
 
 /** Sends one command. Rejects if the reply is an error. */
@@ -100,18 +100,18 @@ export function workloadClient<Channel, In, Out>(
       const timer = setTimeout(endWait, waitMs || timeoutMs);
       if (waitMs > 0) roundEnd.addEventListener("abort", endWait);
       if (waitMs > 0 && roundEnd.aborted) endWait();
-      const sent: string[] = [];
+      const sent: Sent = { commands: [], replies: [] };
       try {
         const recorded = { ...link, channel: recording(link.channel, sent) };
         const output = await within(waitMs + timeoutMs, send(recorded, key, input, wait.signal));
         const hasStayedLong = endpoint.isServedByAll && ++answered % OPERATIONS_PER_MEMBER === 0;
         if (hasStayedLong || commands.movesOnAfter?.(input)) close();
-        return { kind: "done", output, member, commands: sent };
+        return { kind: "done", output, member, ...sent };
       } catch (error) {
         close();
         const reason = reasonOf(error);
         if (isDrillError(error, "impossible")) return { kind: "unsupported", reason };
-        return { kind: endpoint.noEffect?.test(reason) ? "refused" : "unknown", reason, member, commands: sent };
+        return { kind: endpoint.noEffect?.test(reason) ? "refused" : "unknown", reason, member, ...sent };
       } finally {
         clearTimeout(timer);
         roundEnd.removeEventListener("abort", endWait);
