@@ -70,6 +70,8 @@ export interface RunDrillOptions {
   readonly workloads?: readonly string[] | undefined;
   /** Timeout of each wait. */
   readonly timeoutMs: number;
+  /** Lets `timeoutMs` grow up to fourfold if the service answers slowly. */
+  readonly stretchesTimeout?: boolean | undefined;
   /** How long the system may take to serve once its pods are ready, before the first fault. Default: `timeoutMs`. */
   readonly startTimeoutMs?: number;
   /** How long a fault that does not end by itself stays in force. */

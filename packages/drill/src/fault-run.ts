@@ -13,9 +13,8 @@ import { awaitFailover, leadersAfter, pendingWriteSince } from "./failover-wait.
 import { faultReportOf } from "./fault-report.ts";
 import { type FaultName, faults, mayWipe } from "./faults/faults.ts";
 import type { FaultInput, FaultReport, Injection } from "./faults/types.ts";
-import type { Load } from "./load.ts";
 import type { Members } from "./members.ts";
-import { BURST_MS, burstOfWrites, burstUntil, type Pacing } from "./pacing.ts";
+import { BURST_MS, burstOfWrites, burstUntil, type LoadUnderFaults, type Pacing } from "./pacing.ts";
 import { failoverTimeoutMs, type PlanFacts, type Step, shuffled } from "./plan.ts";
 import { isInMemory, preparePlan } from "./plan-facts.ts";
 import { followPlan } from "./plan-run.ts";
@@ -25,7 +24,7 @@ import { type SkippedFault, skippedText, unreachableMessage } from "./report.ts"
 import type { Round } from "./rounds.ts";
 import { DataWatch } from "./storage/data-watch.ts";
 import type { TermTracker } from "./terms.ts";
-import { timeLimitMs } from "./time-limit.ts";
+import { slownessOf, timeLimitMs } from "./time-limit.ts";
 import { type PendingReason, waitUntilNone } from "./wait.ts";
 import { OPENING_MS } from "./workload-run.ts";
 
@@ -37,6 +36,7 @@ export type FaultRunOptions = Pick<
   | "isOrdered"
   | "rounds"
   | "isFull"
+  | "stretchesTimeout"
   | "seed"
   | "timeoutMs"
   | "startTimeoutMs"
@@ -60,11 +60,6 @@ export const NO_FAILOVER = "a failover";
 const SETTLE_POLL_MS = 100;
 /** For conditions that ask the API server, such as the end of a rollout. */
 const API_POLL_MS = 200;
-
-export interface LoadUnderFaults extends Pick<Load, "burst" | "audit"> {
-  hasAnomaly(): boolean | Promise<boolean>;
-  hasOpened?(): boolean;
-}
 
 export class FaultRun {
   /** When each fault was at work, with its preparations. */
@@ -96,6 +91,7 @@ export class FaultRun {
   #log: (line: string) => void;
   /** Of each wait. */
   #timeoutMs: number;
+  #slowness = 1;
   /** Returns a provisional report on the fault that is in force. */
   #currentReport: (() => FaultReport) | undefined;
 
@@ -156,7 +152,7 @@ export class FaultRun {
   }
 
   #pacing(): Pacing | undefined {
-    const [load, recorder, limitMs] = [this.#load, this.#recorder, this.#options.timeoutMs / 2];
+    const [load, recorder, limitMs] = [this.#load, this.#recorder, this.#timeoutMs / 2];
     return this.#plan && load && { load, recorder, limitMs, wait: (missing) => this.#wait(missing) };
   }
 
@@ -234,7 +230,8 @@ export class FaultRun {
   async #runFault(step: Step, report: (line: string) => void): Promise<void> {
     const { fault: name, holdMs: minHoldMs = 0 } = step;
     // The default plan's timeout is short, and members that replay ballast take long to start.
-    this.#timeoutMs = this.#options.timeoutMs * (this.#plan && faults[name].isSlow ? 2 : 1);
+    if (this.#options.stretchesTimeout) this.#slowness = Math.max(this.#slowness, slownessOf(this.#members));
+    this.#timeoutMs = this.#options.timeoutMs * this.#slowness * (this.#plan && faults[name].isSlow ? 2 : 1);
     this.#lacksWrites = false;
     await this.#awaitWrites(BURST_MS);
     // A busy machine may have caused an election since the last fault.
@@ -336,7 +333,8 @@ export class FaultRun {
     log: FaultInput["log"],
     markStart: () => void,
   ): FaultInput {
-    const { context, plugin, holdMs, timeoutMs, shardCounts, earlier } = this.#options;
+    const { context, plugin, holdMs, shardCounts, earlier } = this.#options;
+    const timeoutMs = this.#options.timeoutMs * this.#slowness;
     const name = this.#terms.leader();
     const leader = this.#members.members().find((member) => member.name === name);
     const pod = leader && this.#members.pod(leader.name);
@@ -369,7 +367,8 @@ export class FaultRun {
       settle: () => this.#waitUntilSettled(),
       hasSuccessorWritten: () => !pendingWriteSince(this.#recorder, this.#terms.after(termBefore())?.atMs ?? Infinity),
       failoverTimeoutMs:
-        this.#plan && Math.min(timeoutMs, failoverTimeoutMs(this.#reports, fault, requiredFor !== undefined)),
+        this.#plan &&
+        Math.min(timeoutMs, this.#slowness * failoverTimeoutMs(this.#reports, fault, requiredFor !== undefined)),
       log,
     };
   }

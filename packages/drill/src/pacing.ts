@@ -11,6 +11,13 @@ export const BURST_MS = 300;
 /** Before a fault, and again after its failover. */
 const WRITES_PER_BURST = 20;
 
+/** All clients together, as the faults see them. */
+export interface LoadUnderFaults extends Pick<Load, "burst" | "audit"> {
+  hasAnomaly(): boolean | Promise<boolean>;
+  /** Whether the workloads have done the work that should come before the first fault. */
+  hasOpened?(): boolean;
+}
+
 export interface Pacing {
   readonly load: Pick<Load, "burst">;
   readonly recorder: Pick<HistoryRecorder<unknown, unknown>, "now" | "writeTimes">;

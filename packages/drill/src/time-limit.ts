@@ -18,6 +18,14 @@ const OUTAGE_BACKOFF_MS = 1000;
 export const timeLimitMs = ({ roundTripMs = 0, raisedLimitMs = 0 }: Measured, atLeastMs = 1000): number =>
   Math.max(atLeastMs, raisedLimitMs, Math.min(MAX_LIMIT_MS, Math.ceil(ROUND_TRIPS_PER_LIMIT * roundTripMs)));
 
+/** A member that has the CPU time it needs answers within this. */
+const QUICK_ROUND_TRIP_MS = 100;
+const MAX_SLOWNESS = 4;
+
+/** By how much the waits for a service are stretched. Starved members take a minute to start, and are not broken for that. */
+export const slownessOf = ({ roundTripMs = 0 }: Measured): number =>
+  Math.min(MAX_SLOWNESS, Math.max(1, Math.floor(roundTripMs / QUICK_ROUND_TRIP_MS)));
+
 /** A failover that is over by then needs no longer limits. */
 const SILENCE_MS = 3000;
 /** Timers are not exact. */

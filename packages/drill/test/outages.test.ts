@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FailureLog, outageSentences, outagesOf } from "../src/outages.ts";
-import { AdaptiveLimit, timeLimitMs } from "../src/time-limit.ts";
+import { AdaptiveLimit, slownessOf, timeLimitMs } from "../src/time-limit.ts";
 
 /** A write every 100 ms for five minutes, but none within the gaps, which are in seconds. */
 function sentencesFor(gaps: number[][], faults: object[]): string {
@@ -92,6 +92,10 @@ it("time limits grow until a slow server can answer, and shrink when it is quick
   expect(limitsAt(access, limit, 0, 100_000, 5000)).toEqual([1000, 2000, 4000, 8000]);
   expect(limitsAt(access, limit, 105_000, 130_000, 10)).toEqual([8000, 4000, 2000, 1000]);
   expect(limitsAt(access, limit, 130_000, 500_000, Infinity).at(-1)).toBe(30_000);
+});
+
+it("a service with a long round trip gets up to four times as long to recover", () => {
+  expect([undefined, 150, 250, 5000].map((roundTripMs) => slownessOf({ roundTripMs }))).toEqual([1, 1, 2, 4]);
 });
 
 it("time limits stay if calls are refused at once, or if others are answered", () => {

@@ -86,7 +86,7 @@ export const drillCommands: readonly CommandDefinition[] = [
       {
         flags: "--timeout <seconds>",
         description:
-          "how long to wait for each recovery (default 330: Kubernetes waits up to 300 before it restarts a container that was killed often; 75 for a store on the embedded cluster without --fault)",
+          "how long to wait for each recovery (default 330: Kubernetes waits up to 300 before it restarts a container that was killed often; 75 for a store on the embedded cluster without --fault, and up to 300 if it answers slowly)",
       },
       {
         flags: "--out <folder>",

@@ -38,6 +38,7 @@ export function drillSettings(options: OptionValues) {
   return {
     ...common,
     isFull: options.full === true,
+    stretchesTimeout: isDefault && options.timeout === undefined && !options.context,
     isOrdered: sequence !== undefined,
     rounds: isDefault ? (sequence === undefined ? repeat : 0) : undefined,
     durationMs: options.duration === undefined ? undefined : durationOf(String(options.duration)),
