@@ -48,6 +48,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-counts": { needs: ["valkey-server"] },
   "kvstore-scans": { needs: ["valkey-server"] },
   "busy-node": { args: ["--cores", "0.1"], needs: ["kubectl", "valkey-server", "etcd", "etcdctl"] },
+  "busy-drill": {},
   "kvstore-commits": { needs: ["valkey-server"] },
   recovery: { needs: ["kubectl", "valkey-server", "kvrocks"] },
   "kvstore-writes": { needs: ["redis-benchmark"] },
