@@ -3,11 +3,14 @@
 import { type Anomaly, anomalyName } from "./anomalies/anomaly.ts";
 import { failoversOf, skippedOf, tallyOf, withoutFailover } from "./coverage.ts";
 import { anomalyTitle, EVIDENCE_HEAD, evidenceRows } from "./evidence.ts";
+import { exitSentence } from "./exits.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { escapeMarkup } from "./markup.ts";
 import { plot } from "./plot.ts";
 import { type DrillReport, skippedText, verdictOf } from "./report.ts";
 import {
+  FAILURES_HEAD,
+  failureCells,
   faultTimes,
   formatMs,
   historyLines,
@@ -24,6 +27,7 @@ export function pageOf(report: DrillReport): string {
   const notes = [
     ...report.skipped.map(({ fault, reason }) => skippedText(fault, reason)),
     ...withoutFailover(report),
+    ...(report.accepted ?? []).map((anomaly) => `Accepted: ${anomalyTitle(anomaly)}: ${anomaly.sentence}`),
     ...(report.note === undefined ? [] : [report.note]),
     ...report.faults.flatMap((fault) => fault.notes ?? []),
   ];
@@ -53,6 +57,8 @@ ${downtimeTable(report)}
 <h2>Faults</h2>
 ${faultTable(report)}
 ${notes.map((note) => `<p>${escapeMarkup(note)}</p>`).join("\n")}
+${exitLogs(report)}
+${failureTable(report)}
 ${comparisonTable(report)}
 ${lostTable(report)}
 ${badHistory(report)}
@@ -170,6 +176,22 @@ function lostTable(report: DrillReport): string {
   const rows = lostWrites.slice(0, MAX_LOST_ROWS).map((write) => lostCells(report, write));
   const more = lostWrites.length > rows.length ? `<p>The JSON report has all ${lostWrites.length}.</p>` : "";
   return `<h2>Lost writes</h2>${table(LOST_HEAD, rows)}${more}`;
+}
+
+const MAX_EXITS_SHOWN = 10;
+
+function exitLogs({ exits = [] }: DrillReport): string {
+  const blocks = exits.slice(0, MAX_EXITS_SHOWN).map((exit) => {
+    const sentence = `${exitSentence(exit)}${exit.isAllowed ? " That is allowed." : ""}`;
+    return `<p>${escapeMarkup(sentence)}</p><pre>${escapeMarkup(exit.log.join("\n"))}</pre>`;
+  });
+  const more = exits.length > blocks.length ? [`<p>The JSON report has ${exits.length - blocks.length} more.</p>`] : [];
+  return blocks.length === 0 ? "" : ["<h2>Exits of containers</h2>", ...blocks, ...more].join("\n");
+}
+
+function failureTable(report: DrillReport): string {
+  const rows = (report.failures ?? []).map((stretch) => failureCells(report, stretch));
+  return rows.length === 0 ? "" : `<h2>Failed calls</h2>\n${table(FAILURES_HEAD, rows)}`;
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { ExitWatch } from "../src/exit-watch.ts";
 import { junitOf } from "../src/junit.ts";
+import { pageOf } from "../src/page.ts";
 import { concludeReport } from "../src/report.ts";
 import { quietFacts } from "./quiet-facts.ts";
 
@@ -89,4 +90,5 @@ it("the report names the pod, the time, the signal, the fault before and the end
     "The container server of a-0 ended by itself with exit code 134 (SIGABRT) at 1.5 s, 0.5 s after kill began.",
   ]);
   expect(junitOf(report)).toMatch(/type="unexpected-exit">[^<]*\| lost the lease/);
+  expect(pageOf(report)).toContain("<pre>started\nlost the lease</pre>");
 });
