@@ -28,6 +28,8 @@ export class Archiver {
   #current: StoreArchiver | undefined;
   /** The id on the disks that `#current` archives. */
   #diskId: string | undefined;
+  /** The id that the members have last named. */
+  #sighted: string | undefined;
   /** Kept until the members have another store. */
   #departure: Departure | undefined;
   readonly #startedAtMs: number;
@@ -125,8 +127,10 @@ export class Archiver {
 
   #keepFenced(): Promise<void> {
     const check = async () => {
-      const store = this.#current;
-      if (!store || store.shards.length === 0) return "soon";
+      // Without the right to write, it can't claim its store, but must still close it.
+      const unclaimed = this.#context.tally.lastError && this.#sighted && { store: this.#sighted, shards: [] };
+      const store = this.#current?.shards.length ? this.#current : unclaimed;
+      if (!store) return "soon";
       return tracked(this.#context, "promotions", () => this.#fence.check(store));
     };
     return repeat(this.#context, { everyMs: FENCE_EVERY_MS, soonMs: FENCE_SOON_MS }, check);
@@ -173,6 +177,7 @@ export class Archiver {
       if (!this.#current)
         await tracked(context, "destination", () => context.destination.folders(`${context.system}/`, context.signal));
       const sighting = await tracked(context, "describe", () => describeSource(context));
+      this.#sighted = sighting.store;
       await tracked(context, "destination", () => this.#follow(sighting));
       this.#refreshedAtMs = sighting.askedAtMs;
     });

@@ -33,6 +33,7 @@ export class Fence {
   readonly #parent: PromotionRecords | undefined;
   #view: { readonly key: string; readonly atMs: number; readonly catalogues: readonly Catalogue[] } | undefined;
   #parentSeenMs = 0;
+  #hasShared = false;
   #openedFor: string | undefined;
 
   /** `flush` resolves once all that is committed is archived. */
@@ -61,7 +62,9 @@ export class Fence {
     const catalogues = await this.#catalogues(archive.store, records).catch(() => undefined);
     const line = lineStatusOf(catalogues ?? [], records.claim, archive.store);
     const tellParent = async () => inParent && this.#parent && share(this.#parent, inParent, records, line);
-    const isTold = !this.#parent || (await within(this.#context, FENCE_EVERY_MS, tellParent).catch(() => false));
+    const isTold = this.#parent
+      ? await within(this.#context, FENCE_EVERY_MS, tellParent).catch(() => false)
+      : !owed || this.#hasShared || inOwn?.claim.some(({ id }) => id === owed.facts.claim?.id);
     const own = catalogues?.find(({ store }) => store === archive.store);
     // Without the catalogues, the claim may be that of a store which this one has replaced in its place.
     const isReplaced = line.isReplaced && (catalogues || isElsewhere(line.lastClaim?.location, this.#context.location));
@@ -69,8 +72,8 @@ export class Fence {
       const successor = successorOf(line.lastClaim);
       if (!this.status?.successor) this.#publish(archive, own, { successor });
       this.#publish(archive, own, { successor: await this.#close(archive, own, records, line, successor) });
-    } else if (inOwn && catalogues) {
-      if (line.lastClaim) await this.#open(line.lastClaim);
+    } else if ((inOwn && catalogues) || !this.status?.successor) {
+      if (line.lastClaim && inOwn && catalogues) await this.#open(line.lastClaim);
       const isUnanswered = line.lastClaim?.job !== undefined && !outcomeOf(records.closed, line.lastClaim);
       const hasGoneOn = this.#parentSeenMs > (line.lastClaim?.atMs ?? 0) + MINUTE_MS;
       this.#publish(archive, own, {
@@ -80,6 +83,7 @@ export class Fence {
     }
     if (ownLoad.status === "rejected") throw ownLoad.reason;
     await share(this.#own, ownLoad.value, records, line);
+    this.#hasShared = true;
     if (!catalogues) await this.#catalogues(archive.store, records);
   }
 
@@ -97,10 +101,14 @@ export class Fence {
       if (!this.status?.successor?.isClosed || !outcomeOf(records.closed, line.lastClaim, [archive.store]))
         await this.#flush(signal);
     });
+    // The store was claimed meanwhile, and the next check has its shards.
+    if (archive.shards.length === 0) return successor;
     const logs = archive.shards.flatMap((each) => {
       const [{ shard, timeline }, { tip }] = [each.status(), each];
-      const { position, timeMs = 0 } = own?.bases.find((base) => base.shard === shard)?.facts ?? {};
-      return tip && timeline ? { shard, timeline, tip, start: { index: position?.index ?? 0, timeMs } } : [];
+      const first = own?.bases.find((base) => base.shard === shard);
+      const { position = { epoch: 0, index: 0 }, timeMs: untilMs = 0 } = first?.facts ?? {};
+      const start = { shard, timeline: first?.timeline ?? "", position, untilMs, writtenMs: 0 };
+      return tip && timeline ? { shard, timeline, tip, start } : [];
     });
     if (line.lastClaim && !outcomeOf(records.closed, line.lastClaim, [archive.store])) {
       const shards = logs.map(({ shard, timeline, tip: { segments: _, ...end } }) => ({ shard, timeline, ...end }));
@@ -141,7 +149,9 @@ export class Fence {
 
   #publish({ store }: Archive, own: Catalogue | undefined, news: Partial<SuccessionStatus>): void {
     const { system, logger } = this.#context;
-    const { promotion: kind, store: parent, atMs = 0 } = (own && promotionOf(own)) ?? {};
+    const { store: promoted, facts } = this.#context.heritage?.promoted ?? {};
+    const known = facts && promoted === store && { promotion: facts.kind, store: facts.cut.store, atMs: facts.atMs };
+    const { promotion: kind, store: parent, atMs = 0 } = known || (own && promotionOf(own)) || {};
     const status = { promotion: kind && parent ? { kind, parent, atMs } : undefined, isParentServing: false, ...news };
     const notes = notesOf(system, store, status);
     if (!isDeepStrictEqual(notes, this.status?.notes ?? [])) for (const note of notes) logger.warn(note);

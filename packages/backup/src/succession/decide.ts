@@ -10,7 +10,7 @@
 import { placeOf } from "../catalogue/lineage.ts";
 import type { Catalogue, Tip } from "../catalogue/types.ts";
 import type { RecordName } from "../format/names.ts";
-import type { Claim, Cut, Outcome, Promotions } from "../format/promotions.ts";
+import type { Claim, Cut, Outcome, Promotions, ShardEnd } from "../format/promotions.ts";
 import { isElsewhere } from "../location.ts";
 import type { LackedWrites } from "./status.ts";
 
@@ -90,18 +90,19 @@ export function sharedWithSuccessor(
 
 export interface ShardLog {
   readonly shard: number;
-  /** Where its archive begins. */
-  readonly start: { readonly index: number; readonly timeMs: number };
+  readonly timeline: string;
   readonly tip: Tip;
+  /** Where its archive begins. */
+  readonly start: ShardEnd;
 }
 
-/** Entries that are only housekeeping, such as a new leader's, don't count unless writes are among them. */
+/** Housekeeping, such as a new leader's entry, does not count by itself. But after a gap, any entry may be a write. */
 export function lackedWrites(logs: readonly ShardLog[], shared: Cut["shards"]): LackedWrites[] {
-  return logs.flatMap(({ shard, start, tip }) => {
-    const end = shared.find((each) => each.shard === shard);
-    const [afterIndex, fromMs] = end ? [end.position.index, end.untilMs] : [start.index, start.timeMs];
-    if (tip.position.index <= afterIndex || tip.writtenMs <= (end?.writtenMs ?? 0)) return [];
-    const toMs = tip.writtenMs;
-    return { shard, firstIndex: afterIndex + 1, lastIndex: tip.position.index, fromMs: Math.min(fromMs, toMs), toMs };
+  return logs.flatMap(({ shard, timeline, start, tip }) => {
+    const end = shared.find((each) => each.shard === shard) ?? start;
+    const [firstIndex, lastIndex] = [end.position.index + 1, tip.position.index];
+    if (lastIndex < firstIndex || (timeline === end.timeline && tip.writtenMs === end.writtenMs)) return [];
+    const toMs = tip.writtenMs || tip.untilMs;
+    return { shard, firstIndex, lastIndex, fromMs: Math.min(end.untilMs, toMs), toMs };
   });
 }

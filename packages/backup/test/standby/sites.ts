@@ -1,0 +1,272 @@
+/** Clusters that share a bucket, with real agents and real promotions on a manual clock. */
+import { setImmediate } from "node:timers/promises";
+import { silentLogger } from "@coracle/pod";
+import { ManualClock } from "@coracle/testing";
+import { Archiver } from "../../src/agent/archiver.ts";
+import { Tally } from "../../src/agent/status.ts";
+import { createStopper } from "../../src/agent/steps.ts";
+import type { BackupSource } from "../../src/archive.ts";
+import { BackupError, MemberError } from "../../src/errors.ts";
+import type { Link } from "../../src/install/links.ts";
+import type { StandbyContext } from "../../src/standby/context.ts";
+import { Follower } from "../../src/standby/follower.ts";
+import { type PromotionOrder, promoteStandby } from "../../src/standby/promotion.ts";
+import { reopen } from "../../src/standby/reopen.ts";
+import { DAY_MS } from "../../src/units.ts";
+import { memoryDestination, ToyStore, valuesOf } from "../archive/toy.ts";
+import { every } from "../archive/world.ts";
+import { ToyMember } from "./toy-member.ts";
+
+export class Bucket {
+  readonly clock = new ManualClock();
+  readonly sites: Site[] = [];
+  /** How long a request takes, and how long an object until other sites see it. */
+  requestMs = () => 5;
+  replicationMs = (_key: string) => 0;
+  baseEveryMs = DAY_MS;
+  retentionMs = 7 * DAY_MS;
+  ids = 0;
+
+  add(name: string, shards = 1) {
+    const site = new Site(this, name, shards);
+    for (const [key, bytes] of this.sites[0]?.objects ?? []) Map.prototype.set.call(site.objects, key, bytes);
+    this.sites.push(site);
+    return site;
+  }
+
+  async run(ms: number) {
+    for (let leftMs: number | undefined = ms; leftMs !== undefined; leftMs = this.clock.step(leftMs))
+      await setImmediate();
+  }
+
+  /** Lets time pass until the promise has settled. */
+  async until<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => {
+      isSettled = true;
+    });
+    while (!isSettled) await this.run(100);
+    return promise;
+  }
+}
+
+/** A site's replica of the bucket. */
+class Objects extends Map<string, Buffer> {
+  readonly deleted = new Set<string>();
+  readonly #bucket: Bucket;
+
+  constructor(bucket: Bucket) {
+    super();
+    this.#bucket = bucket;
+  }
+
+  override set(key: string, bytes: Buffer) {
+    for (const { objects } of this.#bucket.sites) {
+      const deliver = () => objects.deleted.has(key) || Map.prototype.set.call(objects, key, bytes);
+      const delayMs = objects === this ? 0 : this.#bucket.replicationMs(key);
+      objects.deleted.delete(key);
+      if (delayMs === 0) deliver();
+      else this.#bucket.clock.after(delayMs, deliver);
+    }
+    return this;
+  }
+
+  override delete(key: string) {
+    for (const { objects } of this.#bucket.sites) {
+      objects.deleted.add(key);
+      Map.prototype.delete.call(objects, key);
+    }
+    return true;
+  }
+}
+
+export class Site {
+  readonly name: string;
+  readonly objects: Objects;
+  readonly location;
+  /** Undefined while it is a standby. */
+  store: ToyStore | undefined;
+  members: ToyMember[] = [];
+  isAwaited = false;
+  closedFor: string | undefined;
+  access: "read-write" | "read" | "none" = "read-write";
+  skewMs = 0;
+  named: string | undefined;
+  follower: Follower | undefined;
+  archiver: Archiver | undefined;
+  readonly lines: string[] = [];
+  onFounded = (_site: Site) => {};
+  #agent: { kill(): void } | undefined;
+  readonly #bucket: Bucket;
+  readonly #shards: number;
+  readonly now = () => this.#bucket.clock.wallMs() + this.skewMs;
+
+  constructor(bucket: Bucket, name: string, shards: number) {
+    [this.#bucket, this.name, this.#shards] = [bucket, name, shards];
+    this.objects = new Objects(bucket);
+    this.location = { cluster: name, namespace: "production", installation: "toy" };
+    const tick = () => {
+      for (const member of this.members) if (!member.isDown) void member.tick();
+      bucket.clock.after(1000, tick);
+    };
+    tick();
+  }
+
+  get isServing() {
+    return this.store !== undefined && !this.isAwaited && this.closedFor === undefined;
+  }
+
+  get hasAgent() {
+    return this.#agent !== undefined;
+  }
+
+  get values() {
+    return [...(this.store?.shards.values() ?? [])].flatMap(({ log }) => valuesOf(log));
+  }
+
+  found(id: string) {
+    this.store = Object.assign(new ToyStore(this.now, this.#shards), { id });
+    return this.startAgent();
+  }
+
+  becomeStandby(shards = this.#shards) {
+    this.killAgent();
+    [this.store, this.closedFor, this.isAwaited, this.members] = [undefined, undefined, true, []];
+    for (let shard = 0; shard < shards; shard++) this.addShard(shard);
+    return this.startAgent();
+  }
+
+  addShard(shard: number) {
+    for (const each of "ab") this.members.push(new ToyMember(`${this.name}-${shard}${each}`, shard, this.now));
+  }
+
+  killAgent() {
+    this.#agent?.kill();
+    [this.#agent, this.follower, this.archiver] = [undefined, undefined, undefined];
+  }
+
+  startAgent() {
+    this.killAgent();
+    const process = this.#process();
+    const { destination, runtime } = process.context;
+    const archive = (heritage?: object) => {
+      const { baseEveryMs, retentionMs } = this.#bucket;
+      this.archiver = new Archiver({
+        ...{
+          system: "toy",
+          location: this.location,
+          destination,
+          runtime,
+          heritage,
+          source: this.#source(process.turn),
+        },
+        ...{ recipients: [], schedule: every(baseEveryMs), retentionMs, intervalMs: 1000, onUploaded() {} },
+        ...{ logger: silentLogger, tally: new Tally(silentLogger) },
+      });
+    };
+    this.#agent = process;
+    if (this.members.length === 0) archive();
+    else this.follower = new Follower(process.context);
+    void this.follower?.ended.then((heritage) => this.#agent === process && archive(heritage));
+    return this;
+  }
+
+  /** The command, which is a process of its own. */
+  promote(order: Partial<PromotionOrder> = {}) {
+    const { context, kill, turn } = this.#process();
+    const [wish, signal] = [
+      { kind: "failover" as const, isForced: false, isDryRun: false, ...order },
+      createStopper().signal,
+    ];
+    const result = this.isAwaited
+      ? promoteStandby({ ...context, signal }, { ...wish, recordIn: context.destination })
+      : reopen({ ...context, system: "toy", signal, source: this.#source(turn) }, wish);
+    return Object.assign(result, { kill });
+  }
+
+  #source(turn: () => Promise<void>): BackupSource {
+    const store = this.store as ToyStore;
+    const setClosed = async (reason: string | undefined) => {
+      await turn();
+      if (this.store === store) this.closedFor = reason;
+    };
+    return { ...store.source({ hasOrigin: true }), setClosed };
+  }
+
+  #process() {
+    const bucket = this.#bucket;
+    let isDead = false;
+    const after = (ms: number, callback: () => void) => bucket.clock.after(ms, () => isDead || callback());
+    const turn = () => new Promise<void>((resolve) => after(bucket.requestMs(), resolve));
+    const destination = memoryDestination(this.objects, async (request, run) => {
+      await turn();
+      if (this.access === "none") throw new BackupError("unavailable", "The bucket does not answer.");
+      if (this.access === "read" && /^(put|delete)/.test(request)) throw new BackupError("denied", "It is read-only.");
+      return run();
+    });
+    const open = async ({ id, shard }: { id: string; shard: number }): Promise<Link> => {
+      const member = this.members.find((each) => each.id === id) as ToyMember;
+      const ask = async (method: string, request: object, bytes: Uint8Array = Buffer.alloc(0)) => {
+        const [life, sent] = [member.life, Buffer.from(bytes)];
+        const check = () => {
+          if (member.isDown || member.life !== life) throw new MemberError(`${id} does not answer`);
+        };
+        await turn().then(check);
+        const status = await member.answer(method, JSON.parse(JSON.stringify(request)) as never, sent);
+        this.#foundIfCommitted();
+        await turn().then(check);
+        return status;
+      };
+      const call = async (method: string, request: object, bytes?: Uint8Array) => {
+        link.status = await ask(method, request, bytes);
+      };
+      const link = { id, shard, call, status: await ask("status", {}) };
+      return link;
+    };
+    const survey = async (_shard: unknown, _signal: unknown, { isPartial = false } = {}) => {
+      await turn();
+      const missing = this.members.filter(({ isDown }) => isDown).map(({ id }) => `${id} does not answer`);
+      if (missing.length > 0 && !isPartial) throw new Error(missing.join());
+      const members = this.members
+        .filter(({ isDown }) => !isDown)
+        .map(({ id, shard }) => ({ id, shard, host: "", port: 0 }));
+      return { members, missing, secrets: [], review: () => ({ summary: "" }) };
+    };
+    const onInstalled = async () => {
+      await turn();
+      this.isAwaited = false;
+    };
+    const newId = () => (Math.imul(++bucket.ids, 0x9e3779b1) >>> 0).toString(16).padStart(12, "0");
+    const context: Omit<StandbyContext, "signal"> = {
+      system: {
+        name: "toy",
+        install: { survey, neededBytes: (_, storedBytes) => storedBytes },
+        firstLoad: { isAwaited: async () => this.isAwaited, onInstalled },
+      },
+      ...{ destination, identities: [], recipients: [], store: this.named, location: this.location },
+      runtime: { wallMs: this.now, after, newId },
+      dial: () => ({ open, update() {}, [Symbol.asyncDispose]: async () => undefined }),
+      log: (line) => void this.lines.push(line),
+    };
+    const kill = () => {
+      isDead = true;
+    };
+    return { context, turn, kill };
+  }
+
+  #foundIfCommitted() {
+    const [first] = this.members;
+    if (this.store || !first?.receipt || !this.members.every(({ committed }) => committed)) return;
+    const store = Object.assign(new ToyStore(this.now, 0), { id: first.receipt.job.store });
+    for (const member of this.members) {
+      member.isInstalled = true;
+      if (store.shards.has(member.shard)) continue;
+      store.add(member.shard);
+      for (const value of member.committed ?? []) store.write(value, member.shard, 1);
+      // As in a real store, no log explains the installed data.
+      store.shard(member.shard).trimmed = store.shard(member.shard).log.length;
+    }
+    this.store = store;
+    this.onFounded(this);
+  }
+}
