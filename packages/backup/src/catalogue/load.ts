@@ -1,5 +1,5 @@
 /** Reads catalogues. It takes a request for each base backup and each start of an agent, however long the log is. */
-import type { Destination } from "../destination/types.ts";
+import type { Destination, StoredObject } from "../destination/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
 import { type BlockRange, parseRangeName, rangeName, rangesFolder } from "../format/block-range.ts";
 import {
@@ -158,11 +158,19 @@ export const listSegments = (access: Access, root: string, span: Span): Promise<
 export const listMergedSegments = (access: Access, root: string, span: Span): Promise<Segment[]> =>
   segmentsIn(access, mergedFolder(root, span), span);
 
+/** A standby lists the same objects twice a second. */
+const parsedSegments = new WeakMap<StoredObject, Segment>();
+
 async function segmentsIn({ destination, signal }: Access, folder: string, span: Span): Promise<Segment[]> {
-  return (await collect(destination.list(folder, { signal }))).flatMap((object) => {
-    const name = parseSegmentName(object.key.slice(folder.length));
-    return name ? { ...name, ...object, epoch: span.epoch } : [];
-  });
+  const segments: Segment[] = [];
+  for await (const object of destination.list(folder, { signal })) {
+    if (object.key.includes("/", folder.length)) continue;
+    const name = parsedSegments.has(object) ? undefined : parseSegmentName(object.key.slice(folder.length));
+    if (name) parsedSegments.set(object, { ...name, ...object, epoch: span.epoch });
+    const segment = parsedSegments.get(object);
+    if (segment) segments.push(segment);
+  }
+  return segments;
 }
 
 /** Leaves out those that are truncated. */

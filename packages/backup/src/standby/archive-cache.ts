@@ -22,6 +22,8 @@ const RECORD = /\/catalogue\/[^/]+$/;
 
 interface Listing {
   readonly objects: readonly StoredObject[];
+  /** How many segments there are before the first hole. */
+  readonly wholeCount: number;
   readonly listedAtMs: number;
   readonly changedAtMs: number;
 }
@@ -40,12 +42,12 @@ export function cachedArchive(destination: Destination, runtime: Pick<Runtime, "
     const isDormant = known && known.listedAtMs - known.changedAtMs > DORMANT_AFTER_MS;
     if (known && Math.abs(nowMs - known.listedAtMs) < (isDormant ? DORMANT_EVERY_MS : FRESH_MS)) return known.objects;
     // A replicated bucket may fill a hole later, so the listing goes on at the first.
-    const all = known?.objects ?? [];
-    const hole = all.findIndex(({ key }, at) => parseSegmentName(key.slice(folder.length))?.number !== at);
-    const whole = hole < 0 ? all : all.slice(0, hole);
+    const whole = known?.objects.slice(0, known.wholeCount) ?? [];
     const objects = whole.concat(await collect(destination.list(folder, { after: whole.at(-1)?.key, signal })));
+    let wholeCount = whole.length;
+    while (parseSegmentName(objects[wholeCount]?.key.slice(folder.length) ?? "")?.number === wholeCount) wholeCount++;
     const changedAtMs = known?.objects.length === objects.length ? known.changedAtMs : nowMs;
-    listings.set(folder, { objects, listedAtMs: nowMs, changedAtMs });
+    listings.set(folder, { objects, wholeCount, listedAtMs: nowMs, changedAtMs });
     return objects;
   };
   return {
@@ -60,7 +62,7 @@ export function cachedArchive(destination: Destination, runtime: Pick<Runtime, "
     async *list(folder, options = {}) {
       const [span] = SPAN_FOLDER.exec(folder) ?? [];
       if (!span || options.after) return yield* destination.list(folder, options);
-      yield* (await listSpan(span, options.signal)).filter(({ key }) => key.startsWith(folder));
+      for (const object of await listSpan(span, options.signal)) if (object.key.startsWith(folder)) yield object;
     },
     put: (key, content, signal) => destination.put(key, content, signal),
     folders: (folder, signal) => destination.folders(folder, signal),
