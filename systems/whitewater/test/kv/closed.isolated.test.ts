@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import { setClosed as closeByRoute } from "../../src/http/closed-route.ts";
 import { encodeCommand } from "../../src/store/commands.ts";
 import { createStore } from "../../src/store/store.ts";
 import { localKv } from "./local-raft.ts";
@@ -48,4 +49,15 @@ it("a snapshot keeps the store closed and ends its watches, and a backup does no
   const restored = createStore();
   await restored.restore(1, store.backup());
   expect(restored.closedReason).toBeUndefined();
+});
+
+it("a member of an earlier version prevents the closing, and one that is down does not", async () => {
+  const { raft, store } = localKv();
+  const status = { ...raft.status(), members: [{ id: "b", name: "w-1" }] };
+  const body = async () => Buffer.from(JSON.stringify({ cluster: status.clusterId, reason: "moved" }));
+  const close = (request) => closeByRoute({ store, raft: { ...raft, status: () => status, request } }, { body });
+  await expect(close(async () => new Uint8Array())).rejects.toThrow("w-1: an earlier version");
+  expect(store.closedReason).toBeUndefined();
+  await close(() => Promise.reject(new Error("down")));
+  expect(store.closedReason).toBe("moved");
 });
