@@ -23,6 +23,7 @@ import {
 } from "./staged-restore.ts";
 import { alarmKey, attachToLease, emptyState, footprintOf, footprintWithRestore, type State } from "./state.ts";
 import type { Steps } from "./steps.ts";
+import { versionFrame } from "./version-frame.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const KEYS_PER_FRAME = 64;
@@ -98,7 +99,7 @@ function* contents(index: number, captured: CapturedState): Generator<Buffer, vo
   if (captured.alarms.length > 0) yield frame.encode({ alarms: captured.alarms });
   yield* accountsOf(captured.accounts);
   for (const visible of visibleVersions(captured))
-    for (const versions of grouped(visible, sizeOf)) yield frame.encode({ versions });
+    for (const versions of grouped(visible, sizeOf)) yield versionFrame("versions", versions);
   if (captured.finishedRestore !== undefined) yield frame.encode({ finishedRestore: captured.finishedRestore });
   if (captured.closedReason !== undefined) yield frame.encode({ closedReason: captured.closedReason });
   yield* stagedRestoreFrames(captured);
@@ -131,11 +132,9 @@ function* stagedRestoreFrames({
     const capturedRows = block.slice(0, rowsLeft);
     rowsLeft -= capturedRows.length;
     for (const group of grouped(capturedRows, sizeOf))
-      yield frame.encode(
-        metadata === undefined
-          ? { stagedRows: group.map(({ key, value }) => ({ key, value })) }
-          : { stagedVersions: group },
-      );
+      yield metadata === undefined
+        ? frame.encode({ stagedRows: group.map(({ key, value }) => ({ key, value })) })
+        : versionFrame("stagedVersions", group);
   }
   for (const part of deferredParts)
     for (const stagedVersions of grouped(backupPart.decode(part).versions, quotaBytesOf))
@@ -152,12 +151,13 @@ function* grouped<T extends VersionRow>(
   let group: T[] = [];
   let size = 0;
   for (const version of versions) {
-    if (group.length === KEYS_PER_FRAME || (group.length > 0 && size + bytesOf(version) > CHUNK_BYTES)) {
+    const bytes = bytesOf(version);
+    if (group.length === KEYS_PER_FRAME || (group.length > 0 && size + bytes > CHUNK_BYTES)) {
       yield group;
       [group, size] = [[], 0];
     }
     group.push(version);
-    size += bytesOf(version);
+    size += bytes;
   }
   if (group.length > 0) yield group;
 }

@@ -3,6 +3,8 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { rangeResponse } from "../../src/proto/kv.ts";
 import { encodeRows } from "../../src/proto/rows.ts";
+import { frame } from "../../src/store/frames.ts";
+import { versionFrame } from "../../src/store/version-frame.ts";
 
 const revision = fc.oneof(fc.constant(0), fc.nat(), fc.maxSafeNat());
 const row = fc.record({
@@ -18,6 +20,15 @@ it("encodeRows gives the same bytes as the general encoder for any list of keys"
   fc.assert(
     fc.property(fc.array(row), (kvs) => {
       expect(encodeRows(2, kvs).toString("hex")).toBe(rangeResponse.encode({ kvs }).toString("hex"));
+    }),
+  );
+});
+
+it("versionFrame gives the same bytes as the general encoder for any list of revisions", () => {
+  const version = fc.tuple(row, fc.oneof(revision, fc.constant(-1))).map(([kv, sub]) => ({ ...kv, sub }));
+  fc.assert(
+    fc.property(fc.constantFrom("versions", "stagedVersions"), fc.array(version, { maxLength: 4 }), (list, rows) => {
+      expect(versionFrame(list, rows).toString("hex")).toBe(frame.encode({ [list]: rows }).toString("hex"));
     }),
   );
 });
