@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@coracle/base";
 import { isBackupError } from "../errors.ts";
 import { chunksOf } from "../format/objects.ts";
-import type { StagedCopy } from "../source.ts";
+import type { LogEntry, ShardFacts, StagedCopy } from "../source.ts";
 import { decodeLog } from "./protocol.ts";
 import { Staging } from "./staging.ts";
 import type { StandbyDisk, StandbyRecord } from "./standby-disk.ts";
@@ -22,6 +22,8 @@ import type { Installer, InstallJob, StandbyCopy } from "./types.ts";
 /** A crash costs this much of the log, which the agent sends again. */
 const FLUSH_EVERY_MS = 5000;
 const REOPEN_AFTER_MS = 15_000;
+/** Each attempt at an entry that has failed closes the copy, which can't be promoted meanwhile. */
+const APPLY_AGAIN_MS = 120_000;
 
 interface Task {
   readonly stop: AbortController;
@@ -41,6 +43,8 @@ export class StandbyKeeper {
   #batch: { readonly id: string; readonly pieces: Buffer[]; sizeBytes: number } | undefined;
   /** What has changed of the copy's record since the last flush. */
   #unsaved: Partial<CopyRecord> | undefined;
+  /** The last entry before one that could not be applied. */
+  #limit: { readonly index: number; readonly atMs: number } | undefined;
   /** Of a task in the background. */
   #error: unknown;
   #failure: string | undefined;
@@ -149,13 +153,14 @@ export class StandbyKeeper {
     await this.#guarded(async () => {
       if (span !== record.span) await this.#write({ copy: { ...record, span } });
       const { value: entries = [] } = await decodeLog(chunksOf(whole)).next();
-      if (entries.length > 0) await copy.apply(entries, shards);
+      await this.#apply(copy, entries, shards);
       const [applied, knownMs] = [copy.position.index - afterIndex, this.#unsaved?.untilMs ?? record.untilMs];
       assert(applied >= 0 && applied <= entries.length, "a copy moves only by the entries that it is given");
       const reachedMs = Math.max(knownMs, applied === entries.length ? untilMs : 0);
       if (applied === 0 && reachedMs === knownMs) return;
       this.#unsaved = { ...this.#unsaved, untilMs: reachedMs };
-      [this.#times.advanced, this.#failure] = [this.#now(), undefined];
+      this.#times.advanced = this.#now();
+      if (!this.#limit) this.#failure = undefined;
       if (applied === 0 || !this.#record.next) return;
       // The object that it was to do without has arrived.
       await this.#stopLoading();
@@ -234,6 +239,17 @@ export class StandbyKeeper {
     return true;
   }
 
+  async #apply(copy: StandbyCopy, given: readonly LogEntry[], shards: readonly ShardFacts[]): Promise<void> {
+    const isDue = Math.abs(this.#now() - (this.#limit?.atMs ?? 0)) >= APPLY_AGAIN_MS;
+    if (isDue && this.#record.token === undefined) this.#limit = undefined;
+    const entries = given.filter(({ index }) => index <= (this.#limit?.index ?? Infinity));
+    if (entries.length === 0) return;
+    await copy.apply(entries, shards).catch((error: unknown) => {
+      this.#limit = { index: copy.position.index, atMs: this.#now() };
+      throw error;
+    });
+  }
+
   /** Returns the batch once it is whole. */
   #collect({ batch: id, offset, sizeBytes }: Requests["append"], bytes: Buffer): Buffer | undefined {
     if (offset === 0) this.#batch = { id, pieces: [], sizeBytes: 0 };
@@ -253,7 +269,7 @@ export class StandbyKeeper {
     if (failure !== undefined) return this.#write({ next: undefined });
     await this.#close();
     await this.#write({ next: undefined, copy: { ...next, number: count, untilMs, scrubbedAtMs: this.#now() } });
-    this.#times.reopen = 0;
+    [this.#times.reopen, this.#limit] = [0, undefined];
   }
 
   #open(): void {
@@ -288,7 +304,7 @@ export class StandbyKeeper {
 
   async #fail(error: unknown): Promise<void> {
     this.#failure = messageOf(error);
-    this.#times.reopen = this.#now() + REOPEN_AFTER_MS;
+    this.#times.reopen = this.#copy ? 0 : this.#now() + REOPEN_AFTER_MS;
     await this.#close();
     if (isBackupError(error, "damaged") && !this.#record.seal) await this.#write({ copy: undefined });
   }

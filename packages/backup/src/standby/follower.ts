@@ -150,7 +150,10 @@ export class Follower {
       if (isDue && isHeard) this.#source = { ...(await this.#reader.overview(links)).source, atMs: runtime.wallMs() };
       if (!this.#source) return undefined;
       const catalogue = await this.#reader.catalogue(this.#source);
-      [this.#archive, this.#archiveProblem] = [{ catalogue, atMs: runtime.wallMs() }, undefined];
+      const [before, atMs, { untilMs }] = [this.#archive, runtime.wallMs(), newestTip(catalogue)];
+      const hasGrown = before && newestTip(before.catalogue).untilMs !== untilMs;
+      const grownAtMs = hasGrown ? atMs : (before?.grownAtMs ?? Math.min(atMs, untilMs));
+      [this.#archive, this.#archiveProblem] = [{ catalogue, atMs, grownAtMs }, undefined];
       return catalogue;
     } catch (error) {
       this.#archiveProblem = {

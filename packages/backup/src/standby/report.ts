@@ -23,7 +23,8 @@ export interface View {
   readonly missing: readonly string[];
   readonly survey: InstallSurvey | undefined;
   readonly source: Source | undefined;
-  readonly archive: { readonly catalogue: Catalogue; readonly atMs: number } | undefined;
+  /** When it was last read, and last seen to grow: on the standby's clock, which may differ from the source's. */
+  readonly archive: { readonly catalogue: Catalogue; readonly atMs: number; readonly grownAtMs: number } | undefined;
   /** Why the archive can't be read, or has no store to follow. */
   readonly archiveProblem: Problem | undefined;
   readonly problems: ReadonlyMap<string, Problem>;
@@ -40,7 +41,8 @@ export function statusOf(view: View): StandbyStatus {
   const { system, url, nowMs, members, source, archive, survey } = view;
   const store = source?.store ?? copiesOf(members)[0]?.store;
   const tip = archive && newestTip(archive.catalogue);
-  const isSourceSilent = tip !== undefined && nowMs - tip.untilMs > silenceLimitMs(tip);
+  const silentMs = nowMs - (archive?.grownAtMs ?? nowMs);
+  const isSourceSilent = tip !== undefined && silentMs > silenceLimitMs(tip);
   const completeAtMs = completeAt(view, store);
   const silence = `The source's archive ends at ${formatTime(tip?.untilMs ?? 0)}. The source or its backup agent is down.`;
   const findings: Finding[] = [
@@ -53,7 +55,7 @@ export function statusOf(view: View): StandbyStatus {
   const review = store && completeAtMs !== null ? survey?.reviewStandby?.(factsOf(members, store)) : undefined;
   if (review && "unsuited" in review && view.missing.length === 0)
     findings.push(["degraded", `It could not be promoted now: ${review.unsuited}.`]);
-  const lagOf = (untilMs: number | null | undefined) => (untilMs ? Math.max(0, nowMs - untilMs) : null);
+  const lagOf = (untilMs: number | null | undefined) => (untilMs ? Math.max(0, silentMs, nowMs - untilMs) : null);
   return {
     system,
     url,
@@ -122,7 +124,7 @@ function memberFindings({ members, problems, system }: View, member: Member): Fi
   const isWell = (each: Member) => copyOf(each) !== undefined && troubleOf(each) === undefined;
   const hasPeer = inShard(members, shard).some(isWell);
   const problem = problems.get(id);
-  const isLasting = problem ? problem.isLasting : failure !== undefined && isClosed;
+  const isLasting = problem ? problem.isLasting : failure !== undefined && (isClosed || copyOf(member) !== undefined);
   const state = hasPeer ? "degraded" : isLasting ? "stopped" : "stalled";
   const unable = whyUnable(member);
   if (unable !== undefined)

@@ -137,6 +137,16 @@ describe("a standby", () => {
     expect([copies(), loads()]).toEqual([["abcd", "abcd"], 1]);
   });
 
+  test("can be promoted by force with the entries before one that it can't apply", async () => {
+    const { east, west, write, promote } = await following();
+    for (const member of west.members) member.unknownValue = "d";
+    await write("cde");
+    east.killAgent();
+    await expect(promote()).rejects.toThrow(/upgrade the standby first.*--force/);
+    await promote({ isForced: true });
+    expect(west.values.join("")).toBe("abc");
+  });
+
   test("replaces a copy that is damaged, or differs from the others", async () => {
     const { bucket, west, copies, loads } = await following(2);
     for (const content of west.members[0].folders.values()) content.isDamaged = true;
