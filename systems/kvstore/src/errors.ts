@@ -35,6 +35,8 @@ export type KvStoreErrorCode =
   | "ended"
   /** A script takes long, and the command did not wait for its end; nothing was done. */
   | "busy"
+  /** A standby has taken the store's place; nothing was done. */
+  | "store-closed"
   /** The server could not be reached, or closed the connection. */
   | "connection"
   /** The server answered with an error. */
@@ -68,6 +70,12 @@ export const newerVersion = (what: string): KvStoreError =>
     "newer-version",
     `The log has ${what}, which this version of kvstore does not know. It was not applied, and is safe in the log: run the same version as the primary.`,
   );
+
+/** Also true if that is only the cause, as for a snapshot or a data file in an unknown format. */
+export const isOfNewerVersion = (error: unknown): boolean =>
+  error instanceof KvStoreError && (error.code === "newer-version" || isOfNewerVersion(error.cause));
+
+export const UNKNOWN_FORMAT = new KvStoreError("newer-version", "This version of kvstore does not know the format.");
 
 /** A single shared object, because clients may cause this error at any rate. */
 export const WRONG_TYPE = new KvStoreError(

@@ -30,6 +30,7 @@ const TRAITS: Readonly<Record<string, readonly ReplyTrait[]>> = {
   READONLY: ["transient"],
   UNCERTAIN: ["transient"],
   BUSY: ["transient"],
+  CLOSED: ["of-member"],
   MISCONF: ["of-member"],
   NOIMPORT: ["of-member"],
   [OLDER_VERSION]: ["of-member"],

@@ -28,6 +28,12 @@ it.each(["AUTH x", "HELLO 3", "CLIENT SETNAME x", "STATUS", "INFO", "CLUSTER SLO
   expect(refusalOf(line, true)).toBeUndefined();
 });
 
+it("a standby says what it is, and serves once it is promoted", () => {
+  const refusal = (isAwaited: boolean) => checkFirstLoad(isAwaited, "", findCommand("GET")!, [], true)?.message;
+  expect(refusal(true)).toMatch(/^LOADING this store is a standby.*coracle promote/);
+  expect(refusal(false)).toBeUndefined();
+});
+
 it("an agent that comes late can't replace what clients have written", () => {
   expect(refusalOf("REPLACEMENT FINISH id 1", true, LOADER_NAME)).toBeUndefined();
   expect(refusalOf("REPLACEMENT FINISH id 1", false, LOADER_NAME)).toMatch(/serves clients already/);

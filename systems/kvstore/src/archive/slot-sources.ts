@@ -32,7 +32,7 @@ export type AwaitedSource = SlotSource & { readonly at: "acceptance" };
 
 const UNSHARDED: readonly SlotClaim[] = [{ first: 0, last: SLOTS - 1, shard: 0, epoch: 1 }];
 
-const claimsOf = ({ shard, record }: ReplayedShard): readonly SlotClaim[] =>
+export const claimsOf = ({ shard, record }: Pick<ReplayedShard, "shard" | "record">): readonly SlotClaim[] =>
   record?.claims ?? (shard === 0 ? UNSHARDED : []);
 
 const rangesOf = (claims: readonly SlotClaim[], epoch: number): SlotRanges =>

@@ -5,6 +5,7 @@ import { positionIn } from "../backup/snapshot-sources.ts";
 import { Client, chunksFrom } from "../client/client.ts";
 import { KvStoreError } from "../errors.ts";
 import type { MemberReport } from "../server/commands/archive.ts";
+import { setClosed } from "./close.ts";
 import { BASE_FILE, ContentDigest, describeKeys, PAGES_FILE } from "./content.ts";
 import { EventFinder, isWrite } from "./events.ts";
 import { CLOCK_TOLERANCE_MS, checkWrittenBy, readAfter } from "./log.ts";
@@ -133,6 +134,10 @@ export class KvSource implements BackupSource {
     } finally {
       signal.removeEventListener("abort", close);
     }
+  }
+
+  setClosed(reason: string | undefined, signal: AbortSignal): Promise<void> {
+    return setClosed(this.#members, reason, signal);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,4 @@
-/** A member's part in START_FROM_BACKUP. server/first-load.ts explains the steps. */
+/** A member's part in START_FROM_BACKUP and STANDBY. server/first-load.ts explains the steps. */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ const MARKER_FILE = "awaits-backup";
 export interface FirstLoadOptions {
   readonly kube: Pick<KubeClient, "get">;
   /** With the Lease of the first shard. */
-  readonly settings: Pick<ServerSettings, "startFromBackup" | "leaseName" | "dataDir">;
+  readonly settings: Pick<ServerSettings, "startFromBackup" | "standby" | "leaseName" | "dataDir">;
   readonly ownLeaseName: string;
   readonly logger: Pick<Logger, "debug">;
 }
@@ -29,11 +29,13 @@ export class FirstLoadGate {
   #hasFounded = false;
   /** True until the Lease says otherwise. */
   isAwaited: boolean;
+  readonly isStandby: boolean;
 
   constructor(options: FirstLoadOptions) {
     this.#options = options;
     this.#marker = join(options.settings.dataDir, MARKER_FILE);
-    this.isAwaited = options.settings.startFromBackup === true;
+    this.isStandby = options.settings.standby === true;
+    this.isAwaited = this.isStandby || options.settings.startFromBackup === true;
   }
 
   annotate(record: Pick<ObservedLease, "annotations" | "epoch"> | undefined, candidacy: Candidacy): Candidacy {

@@ -9,6 +9,8 @@
  *
  * An empty store that serves is replaced in the same way. Its members take the second step only once they have stopped,
  * and are still empty. So one that has acknowledged a write never does, and without it the others found nothing.
+ *
+ * A standby's copy (../archive/standby) stays in the first state, and follows the archive, until it is promoted.
  */
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -20,10 +22,12 @@ import {
   type InstallerState,
   type InstallJob,
   InstallReceiver,
+  type StandbyCopies,
 } from "@coracle/backup/member";
 import { renameDurably } from "@coracle/base/files";
 import { beginLog, inSyncOf, type MemberLog } from "@coracle/lease-log";
 import type { CopyFacts } from "../archive/install/review.ts";
+import type { StandbyOptions } from "../archive/standby/copy.ts";
 import { KvStoreError } from "../errors.ts";
 import type { InstallOffer } from "../server/backend.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
@@ -31,6 +35,7 @@ import { METADATA_KINDS, metadataNames } from "../store/metadata.ts";
 import type { Store } from "../store/store.ts";
 import { STATE_FOLDER } from "./member-data.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
+import { mibToBytes } from "./settings.ts";
 
 const LOG_FOLDER = "log";
 const INSTALLED_FOLDER = "installed";
@@ -71,11 +76,11 @@ export async function openInstaller(options: ReplicaOptions, member: Member) {
       await receiver.stop();
       await installer.onStopped?.();
     },
-    async offer(): Promise<InstallOffer> {
+    async offer(isPartial = false): Promise<InstallOffer> {
       const { state } = receiver;
       const record = member.store.isRestoring ? undefined : member.store.ownership.record;
-      const port = state.kind === "occupied" ? undefined : await receiver.listen();
-      const size = port === undefined ? 0 : ((await readSize?.()) ?? 0);
+      const port = state.kind === "occupied" && !isPartial ? undefined : await receiver.listen();
+      const size = port === undefined || isPartial ? 0 : ((await readSize?.()) ?? 0);
       return { ...state, port, size, peers: installer.peers, shards: topology?.wanted(), record };
     },
   };
@@ -115,7 +120,10 @@ class MemberInstaller implements Installer {
     if (!this.#named) return { kind: "starting", reason: "knows of no Lease" };
     if (lostData === "all" || awaitsFounding) return { kind: "waiting" };
     const isInstalled = job !== undefined && log.dataId === this.#dataIdOf(job);
-    const isNew = this.#options.firstLoad?.isAwaited && !store.isRestoring && store.count().size === 0;
+    const isAwaited = this.#options.firstLoad?.isAwaited === true;
+    // What it copies from its primary may be nothing at all.
+    if (isAwaited && store.isRestoring && !isInstalled) return { kind: "starting", reason: "is catching up" };
+    const isNew = isAwaited && !store.isRestoring && store.count().size === 0;
     if (isNew && !isInstalled && log.dataId !== undefined) return { kind: "waiting" };
     // While the others restart on their copies, it may drop out of the in-sync set.
     const isRunning = log.dataId === this.#named.dataId && (!lostData || job !== undefined);
@@ -146,6 +154,20 @@ class MemberInstaller implements Installer {
     return stageCopy(context, history, { stateFolder: STATE_FOLDER, evictionBytes });
   };
 
+  readonly standby: StandbyCopies = {
+    load: async (...args) => (await import("../archive/standby/copy.ts")).loadCopy(this.#standbyOptions, ...args),
+    open: async (dir) => (await import("../archive/standby/copy.ts")).openCopy(this.#standbyOptions, dir),
+  };
+
+  get #standbyOptions(): StandbyOptions {
+    const { topology, settings } = this.#options;
+    return {
+      shard: topology?.shard ?? 0,
+      stateFolder: STATE_FOLDER,
+      reserveBytes: mibToBytes(settings.diskReserveMib),
+    };
+  }
+
   async commit({ job, dir, copy, members }: CommitOrder): Promise<void> {
     const { id, settings } = this.#options;
     const [dataId, replaces] = [this.#dataIdOf(job), this.#named?.dataId];
@@ -155,7 +177,7 @@ class MemberInstaller implements Installer {
     const isServing = this.state(job).emptyStore !== undefined;
     const stranger = this.peers.find((peer) => !members.includes(peer));
     if (stranger) throw new KvStoreError("refused", `${stranger} has no part in the restore, and may have data`);
-    const { position: at } = copy.details as CopyFacts;
+    const { position: at } = copy.details as Pick<CopyFacts, "position">;
     await remove(join(dir, LOG_FOLDER));
     await beginLog({ dir: join(dir, LOG_FOLDER), id, at, group: { dataId, members, replaces } });
     this.#isRestarting = true;

@@ -20,7 +20,7 @@ export interface ReplicaOptions {
   readonly topology?: Topology | undefined;
   /** How many members its shard should have. */
   readonly readSize?: () => Promise<number>;
-  readonly firstLoad?: { readonly isAwaited: boolean };
+  readonly firstLoad?: { readonly isAwaited: boolean; readonly isStandby?: boolean };
   readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> };
   readonly logger: Logger;
   readonly clientAddress: (id: string) => string | undefined;

@@ -11,6 +11,7 @@ import { openTlsTerminator } from "../server/tls-terminator.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { WireBus } from "../shards/bus.ts";
 import { watchClock } from "./clock-watch.ts";
+import { LeaseClosure } from "./closure.ts";
 import { moveInstalledIntoPlace, openInstaller } from "./installer.ts";
 import { handOverAfterHang, keepDiskChecked, reapExpired } from "./maintenance.ts";
 import { guardMember, monitorData, openData } from "./member-data.ts";
@@ -55,7 +56,9 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
     await log.start();
     const installer = await openInstaller(options, { store, log, disk, restart });
     closers.push(() => installer?.stop());
-    const shards = shardsOf(options, { store, log, disk });
+    const closure = await LeaseClosure.open(options, log);
+    closers.push(() => closure.stop());
+    const shards = shardsOf(options, { store, log, disk, closure });
     const finalLog = new FinalLogOffer<typeof log.readCommitted>();
     const server = await startServer({
       backend: {
@@ -63,6 +66,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
         log,
         finalLog,
         installer,
+        closure,
         disk,
         shards,
         // Answer no reads as a replica until all clients that connected to the primary have been disconnected.
@@ -125,7 +129,7 @@ export async function startReplica(options: ReplicaOptions): Promise<Replica> {
       }),
       // A check may be waiting for a replica, which must not delay the handover.
       async () => void (await Promise.all([monitor?.stop(), log.stop((read) => finalLog.offer(read))])),
-      reapExpired(store, log, logger, () => server.isDataFrozen),
+      reapExpired(store, { ...closure.log, status: () => log.status() }, logger, () => server.isDataFrozen),
       dropStaleUploads({ store, log, disk }, logger, () => server.isDataFrozen),
       watchClock(
         {

@@ -127,6 +127,9 @@ export const SETTINGS = {
   startFromBackup: setting.boolean({
     help: "a new store serves no data until the backup agent has loaded its START_FROM_URL; others ignore this",
   }),
+  standby: setting.boolean({
+    help: "a new store keeps a copy of the backup agent's STANDBY_URL, and serves no data until it is promoted; others ignore this",
+  }),
   ephemeralData: setting.boolean({
     help: "for a cache without PVCs or shards: start empty once all members have lost their data, instead of waiting for it",
   }),
@@ -199,6 +202,7 @@ type OptionalSetting =
   | "ignoreDamage"
   | "skipEntry"
   | "startFromBackup"
+  | "standby"
   | "switchoverDrainSeconds"
   | "ephemeralData";
 

@@ -11,6 +11,7 @@
  * | `TRYAGAIN`          | nothing was written; too many writes are waiting                   | slow down, try again |
  * | `BUSY`              | nothing was done; a slow script is running                         | try again            |
  * | `MISCONF`           | nothing was written; the disk is (nearly) full or damaged          | call the operator    |
+ * | `CLOSED`            | nothing was done; a standby has taken this store's place           | use the other store  |
  * | `UNCERTAIN`         | the write may or may not survive: the primary changed meanwhile    | read, then try again |
  */
 
@@ -55,7 +56,7 @@ const MAX_BUFFER_FILL = 0.5;
 /** Why a write is refused here now; undefined when it is accepted. */
 export function checkWritable(backend: Backend, freesSpace: FreesSpace | undefined): ReplyError | undefined {
   const { log, disk, store } = backend;
-  const refusal = log.refusal();
+  const refusal = backend.closure?.refusal ?? log.refusal();
   if (refusal) return failureReply(backend, refusal);
   const diskRefusal = freesSpace === "now" || freesSpace === "all" ? undefined : disk.refusal(freesSpace === "later");
   const reason = diskRefusal ?? (canBufferRemoval(store, freesSpace) ? undefined : store.problem?.message);
@@ -164,7 +165,10 @@ export function reportDamage(backend: Backend, error: unknown): ReplyError | und
 /** The error for a client whose command the log refused or lost. */
 export function failureReply(backend: Backend, error: unknown): ReplyError {
   if (error instanceof KvStoreError && error.code === "disk-full") return new ReplyError(`MISCONF ${error.message}`);
-  if (error instanceof KvStoreError && ["ended", "busy", "too-large", "wrong-slot"].includes(error.code))
+  if (
+    error instanceof KvStoreError &&
+    ["ended", "busy", "too-large", "wrong-slot", "store-closed"].includes(error.code)
+  )
     return new ReplyError(error.message);
   if (!(error instanceof LeaseLogError))
     return reportDamage(backend, error) ?? new ReplyError(`ERR internal error: ${messageOf(error)}`);

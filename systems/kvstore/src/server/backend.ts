@@ -8,15 +8,16 @@ import type { Endpoint } from "../shards/topology.ts";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
+import type { Closure } from "./closure.ts";
 
 /** Whether a replica answers reads: never, always, or only while its data is at most `maxStalenessMs` old. */
 export type ReplicaReads = "never" | "stale" | "bounded";
 
 /** The reply to ARCHIVE INSTALL, as JSON. */
 export interface InstallOffer extends InstallerState {
-  /** Absent if it is `occupied`. */
+  /** Absent if it is `occupied`, unless a standby's agent asks. */
   readonly port: number | undefined;
-  /** The members of its shard that it knows of, and how many there should be. */
+  /** The members of its shard that it knows of, and how many there should be. A standby's agent may do without that. */
   readonly peers: readonly string[];
   readonly size: number;
   /** The setting SHARDS. */
@@ -34,13 +35,15 @@ export interface Backend {
   readonly finalLog?: FinalLogOffer<MemberLog["readCommitted"]>;
   readonly disk: Pick<DiskGuard, "refusal" | "freeBytes"> & Partial<Pick<DiskGuard, "room">>;
   /** Absent if this member can't install a backup itself. */
-  readonly installer?: { readonly isHolding: boolean; offer(): Promise<InstallOffer> } | undefined;
+  readonly installer?: { readonly isHolding: boolean; offer(isPartial?: boolean): Promise<InstallOffer> } | undefined;
   /** Absent if this member does not support cluster mode. */
   readonly shards?: Shards | undefined;
   /** Whether this new store still waits for its backup; see first-load.ts. */
-  readonly firstLoad?: { readonly isAwaited: boolean } | undefined;
+  readonly firstLoad?: { readonly isAwaited: boolean; readonly isStandby?: boolean } | undefined;
   /** Whether a store that has lost its data still waits for its restore; see restore-gate.ts. */
   readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> } | undefined;
+  /** Whether a standby has taken this store's place; see closure.ts. */
+  readonly closure?: Closure | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;
   /** Whether a failover or restart was so recent that the Kubernetes Service may still route writers here. */

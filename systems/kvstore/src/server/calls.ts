@@ -5,6 +5,7 @@ import { parseInline } from "../resp/inline.ts";
 import type { Request } from "../resp/parser.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { PROTECTED_MODE } from "./access.ts";
+import { checkClosure } from "./closure.ts";
 import { type Args, fullNameOf, hasArity, hasFlag, KEY_TOO_LONG, keyword } from "./command.ts";
 import { findCommand } from "./commands/commands.ts";
 import { HTTP_REQUEST } from "./commands/connection.ts";
@@ -82,9 +83,10 @@ function checkCall(command: Command, args: Args, session: Session, isInMulti: bo
   const moved =
     command.kind === "session" && MEMBER_COMMANDS.has(command.name) && onMemberCommand(session, command.name);
   if (moved) return moved;
-  const { firstLoad, restoreGate, installer } = session.server.backend;
+  const { firstLoad, restoreGate, installer, closure } = session.server.backend;
   const loading =
-    checkFirstLoad(firstLoad?.isAwaited === true, session.name, command, args) ??
+    checkFirstLoad(firstLoad?.isAwaited === true, session.name, command, args, firstLoad?.isStandby) ??
+    checkClosure(closure?.refusal, session, command, args) ??
     checkRestoreGate(restoreGate?.isClosed === true || installer?.isHolding === true, command, args);
   if (loading) return loading;
   const importing = session.server.backend.store.isImporting && checkDuringImport(session, command, args);

@@ -12,6 +12,8 @@
  *
  * A member serves either the agent or the clients, and never goes back. So an agent that was cut off, and returns
  * late, can't replace what clients have written.
+ *
+ * STANDBY is the same, except that the agent installs its backup only at the promotion.
  */
 import { ReplyError } from "../reply.ts";
 import { type Args, hasFlag } from "./command.ts";
@@ -25,6 +27,9 @@ export const awaitsBackup = (annotations: Readonly<Record<string, string>> | und
   ["awaited", "interrupted", "loading"].includes(annotations?.[FIRST_LOAD_ANNOTATION] ?? "");
 
 const LOADING = new ReplyError("LOADING this new store waits for its backup; see the log of the backup agent");
+const STANDBY = new ReplyError(
+  "LOADING this store is a standby, and serves no data until it is promoted; see coracle promote",
+);
 const TOO_LATE = new ReplyError("ERR this member serves clients already, so it does not start from a backup");
 
 export function checkFirstLoad(
@@ -32,9 +37,11 @@ export function checkFirstLoad(
   clientName: string,
   command: Command,
   args: Args,
+  isStandby = false,
 ): ReplyError | undefined {
   if (clientName === LOADER_NAME) return !isAwaited && command.name === "replacement" ? TOO_LATE : undefined;
-  return isAwaited && touchesData(command, args) ? LOADING : undefined;
+  if (!isAwaited || !touchesData(command, args)) return undefined;
+  return isStandby ? STANDBY : LOADING;
 }
 
 /** Users, functions and scripts are part of a backup too. */

@@ -17,7 +17,7 @@ export const PROBE_KEY = "kvstore:restore:probe";
 
 const LOADING = new ReplyError("LOADING this store has no data, and waits for its restore; see coracle status");
 /** A restore counts and saves what it replaces, and the backup agent goes on. */
-const ALLOWED = ["replacement", "dbsize", "snapshot", "archive"];
+export const ALLOWED = ["replacement", "dbsize", "snapshot", "archive"];
 
 export function checkRestoreGate(isClosed: boolean, command: Command, args: Args): ReplyError | undefined {
   if (!isClosed || !touchesData(command, args) || ALLOWED.includes(command.name)) return undefined;

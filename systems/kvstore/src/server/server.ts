@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { LeaseLogError } from "@coracle/lease-log";
-import type { ReplyError } from "../reply.ts";
+import { ReplyError } from "../reply.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "../resp/limits.ts";
 import type { ChangeListener } from "../store/keyspace.ts";
 import type { WorkLimits } from "../store/meter.ts";
@@ -111,7 +111,7 @@ export interface KvServer {
   readonly users: Pick<Users, "deniedLogInElsewhere">;
   /** For the member's own writes, which must not come between a batch's dry run and its log entry. */
   readonly proposer: Pick<Proposer, "propose">;
-  /** Whether no data may change now, not even by expiry: during a slow script or write, or CLIENT PAUSE. */
+  /** Whether no data may change now, not even by expiry: in a slow script or write, CLIENT PAUSE or a closed store. */
   readonly isDataFrozen: boolean;
   /** @deprecated Use `isDataFrozen`. */
   readonly isHolding: boolean;
@@ -147,7 +147,7 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
   const { workLimits = workLimitsOf(), longWrites = new LongWrites(options.backend.store, workLimits) } = options;
   const context = contextOf({ ...options, workLimits, longWrites }, connections);
   const { gate } = options;
-  const { shards, log } = options.backend;
+  const { shards, log, closure } = options.backend;
   const { forwarding } = log;
   const switchover =
     forwarding &&
@@ -189,7 +189,13 @@ export async function startServer(options: ServerOptions): Promise<KvServer> {
     options.backend.store.ownership.space.onSplitSuggested = splitter.suggest;
     context.proposer.takePrerequisite = splitter.upgradeBefore;
   }
-  const isDataFrozen = () => context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn;
+  if (closure)
+    closure.onClosed = (refusal) => {
+      context.longScript.stop(refusal);
+      context.waiters.endAll(new ReplyError(refusal.message));
+    };
+  const isDataFrozen = () =>
+    context.longScript.isRunning || context.proposer.hasLongWrite || context.pause.isOn || !!closure?.refusal;
   return {
     port,
     externalPort: listeners.externalPort,
@@ -250,7 +256,7 @@ function contextOf(
     if (database !== undefined && (key || isSwap)) watchers.changed(database, key);
     waiters.touched(database, key, !stored && !isSwap);
   };
-  const proposer = new Proposer(backend.log, backend.store, query, workLimits, longWrites, {
+  const proposer = new Proposer(backend.closure?.log ?? backend.log, backend.store, query, workLimits, longWrites, {
     mayUnblock: (operations) => waiters.mayUnblock(operations),
     touched,
     hasReadyKeys: () => waiters.hasReadyKeys(),

@@ -41,6 +41,8 @@ export interface MoverPorts {
   now(): number;
   /** Whether `record` has all that any primary of this shard has committed. */
   isCurrent(): boolean;
+  /** Whether the log takes no entries for now. A move then stays as it is. */
+  isClosed?(): boolean;
   record(): ShardRecord | undefined;
   /** Logs the change, and later tells `done` whether it is known to have been applied. */
   commit(change: RecordChange, rows: Uint8Array | undefined, done: (wasApplied: boolean) => void): void;
@@ -127,7 +129,7 @@ export class SlotMover {
     if (this.#sender && this.#sender.move.id !== record?.outgoing?.move.id)
       this.#abort(this.#sender.move, CONFLICTING_CHANGE);
     this.#broadcastStatus(record);
-    const commit = this.#isCommitting ? undefined : this.#nextCommit(record);
+    const commit = this.#isCommitting || this.#ports.isClosed?.() ? undefined : this.#nextCommit(record);
     if (!commit) return;
     this.#isCommitting = true;
     this.#ports.commit(commit.change, commit.rows, (wasApplied) => {

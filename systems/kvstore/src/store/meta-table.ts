@@ -6,7 +6,7 @@
 import { crc32 } from "node:zlib";
 import type { Position } from "@coracle/lease-log";
 import { allocate } from "../buffers.ts";
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, UNKNOWN_FORMAT } from "../errors.ts";
 import type { EntryProgress } from "./applier.ts";
 import { corrupt } from "./damage.ts";
 import type { LmdbFile, ReadableTable } from "./lmdb-file.ts";
@@ -53,6 +53,7 @@ export function readPosition(meta: ReadableTable, dir: string): Position {
       "damaged",
       `The data in ${dir} was written by another version of kvstore (this one reads formats ${READABLE.join(", ")}). ` +
         "Nothing was changed. Run that version, or restore a backup into an empty folder.",
+      { cause: UNKNOWN_FORMAT },
     );
   return { epoch: bytes.readUIntBE(0, 6), index: bytes.readUIntBE(6, 6) };
 }

@@ -16,7 +16,7 @@
 
 import { crc32 } from "node:zlib";
 import { allocate } from "../buffers.ts";
-import { KvStoreError } from "../errors.ts";
+import { KvStoreError, UNKNOWN_FORMAT } from "../errors.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
 import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
 import type { Row } from "./keyspace.ts";
@@ -215,10 +215,13 @@ export async function* decodeSnapshot(chunks: AsyncIterable<Uint8Array>): AsyncG
   if (state !== "ended") throw badSnapshot("it is cut short");
 }
 
+export const otherVersion = (): KvStoreError =>
+  Object.assign(badSnapshot("it is not a snapshot of this version of kvstore"), { cause: UNKNOWN_FORMAT });
+
 function readHeader(payload: Buffer): SnapshotHeader {
   const magic = payload.subarray(1, 1 + MAGIC.length);
   if (![MAGIC, DATABASES_MAGIC, SHARDS_MAGIC, SPLIT_STRINGS_MAGIC].some((known) => known.equals(magic)))
-    throw badSnapshot("it is not a snapshot of this version of kvstore");
+    throw otherVersion();
   const reader = new ByteReader(payload, 1 + MAGIC.length);
   const json = () => JSON.parse(reader.sized().toString());
   const start = { epoch: reader.uint48(), index: reader.uint48(), timeMs: reader.uint48() };

@@ -101,7 +101,10 @@ export const BOUNDED_OTHERWISE: Readonly<Record<string, readonly string[]>> = {
   "the same, and the patterns that one channel is searched for": ["publish"],
   "a page of keys for each log entry": of("clock", "reset rebase"),
   "a stream that waits for its reader": ["snapshot", "archive base", "archive pages"],
-  "the size of a batch of the log, and the number of members": of("archive", "log final member install"),
+  "the size of a batch of the log, and the number of members": of(
+    "archive",
+    "log final member install standby close open",
+  ),
   "a wait of at most a second": [...of("archive", "watch release"), "replacement flush"],
   "a page of rows for each call": ["replacement sum"],
   "the size of all stored code": [

@@ -16,6 +16,7 @@ import {
   systemClock,
 } from "@coracle/pod";
 import { startReplica } from "../../src/node/replica.ts";
+import type { ReplicaOptions } from "../../src/node/replica-options.ts";
 import type { Replica } from "../../src/node/running-replica.ts";
 import { SETTINGS } from "../../src/node/settings.ts";
 import type { Topology } from "../../src/shards/topology.ts";
@@ -42,6 +43,8 @@ export class Group implements AsyncDisposable {
   proof: ReplicatedLogOptions["proof"];
   /** What members that are started from now on know of shards. */
   topology: Topology | undefined;
+  /** Whether members that are started from now on wait for a backup. */
+  firstLoad: ReplicaOptions["firstLoad"];
   /** The duration of the Lease for members that are started from now on. A short one ends when this process stalls. */
   leaseMs = 15_000;
   /** How long members that are started from now on relay their clients after a switchover. */
@@ -99,6 +102,7 @@ export class Group implements AsyncDisposable {
       peers: this.#directory(),
       proof: this.proof,
       topology: this.topology,
+      firstLoad: this.firstLoad,
       logger: silentLogger,
       clientAddress: (other) => this.#addressOf(other),
       locate: (other, kind) => {

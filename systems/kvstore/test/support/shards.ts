@@ -15,6 +15,7 @@ export interface ShardedOptions {
   /** The setting SHARDS; default: not set. */
   readonly wanted?: number | undefined;
   readonly argv?: readonly string[];
+  readonly firstLoad?: Group["firstLoad"];
 }
 
 const HOST = "127.0.0.1";
@@ -27,9 +28,11 @@ export class ShardedStore implements AsyncDisposable {
   readonly #listeners = new Set<() => void>();
   readonly #members: number;
   readonly #argv: readonly string[];
+  readonly #firstLoad: Group["firstLoad"];
   #wanted: number | undefined;
 
-  private constructor({ members = 1, wanted, argv = [] }: ShardedOptions) {
+  private constructor({ members = 1, wanted, argv = [], firstLoad }: ShardedOptions) {
+    this.#firstLoad = firstLoad;
     this.#members = members;
     this.#wanted = wanted;
     this.#argv = argv;
@@ -51,6 +54,7 @@ export class ShardedStore implements AsyncDisposable {
   async addShard(shard = this.groups.length, argv = this.#argv): Promise<Group> {
     const group = await Group.create("--bus-port", "0", ...argv);
     group.topology = this.#topologyOf(shard);
+    group.firstLoad = this.#firstLoad;
     group.proof = { secrets: () => [SECRET] };
     // A handover may wait for the election's next round, which comes sooner with a shorter Lease.
     if (this.#members > 1) group.leaseMs = 6000;

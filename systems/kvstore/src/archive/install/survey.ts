@@ -7,9 +7,11 @@ import type { InstallOffer } from "../../server/backend.ts";
 import type { MemberReport } from "../../server/commands/archive.ts";
 import { PAGES_FILE } from "../content.ts";
 import { type Member, Members, type Seed } from "../members.ts";
+import { reviewStandby } from "../standby/review.ts";
 import { type CopyFacts, reviewCopies } from "./review.ts";
 
 const OFFER_TIMEOUT_MS = 20_000;
+const PARTIAL_TIMEOUT_MS = 2000;
 /** Small rows take so much more in pages, with the index of their expiries, than in a snapshot. */
 const PAGES_PER_ROWS = 1.3;
 
@@ -21,23 +23,29 @@ type Offered = InstallOffer & Pick<MemberReport, "id" | "shard" | "role"> & { re
 export const installSystemAt = (seed: Seed, secrets: Secrets): InstallSystem => ({
   neededBytes: ({ files }, storedBytes) => Math.ceil(storedBytes * (files.includes(PAGES_FILE) ? 1 : PAGES_PER_ROWS)),
 
-  async survey(shard) {
+  async survey(shard, _signal, { isPartial = false } = {}) {
     const known = secrets();
     if (!known) return { unsuited: "the agent lacks MEMBERS_SECRET_FILE, which the manifests of this version set" };
     await using members = new Members(seed);
     // A member may answer under two addresses.
     const found = [...new Map((await members.survey(() => false)).map((each) => [each.report.id, each])).values()];
     if (found.length === 0) throw members.unavailable("No member answers.");
+    if (isPartial) return partialSurvey(members, found, known);
     const answers = await Promise.all(found.map((member) => askForOffer(members, member)));
     const offers = answers.flatMap((answer) => ("unsuited" in answer ? [] : answer));
     return answers.find((answer) => "unsuited" in answer) ?? surveyOf(offers, shard, known);
   },
 });
 
-async function askForOffer(members: Members, { endpoint, report }: Member): Promise<Offered | Unsuited> {
+async function askForOffer(
+  members: Members,
+  { endpoint, report }: Member,
+  isPartial = false,
+): Promise<Offered | Unsuited> {
   const { id, shard, role } = report;
   try {
-    const reply = await callOnce(members.targetOf(endpoint, OFFER_TIMEOUT_MS), "ARCHIVE", "INSTALL");
+    const target = members.targetOf(endpoint, isPartial ? PARTIAL_TIMEOUT_MS : OFFER_TIMEOUT_MS);
+    const reply = await callOnce(target, "ARCHIVE", isPartial ? "STANDBY" : "INSTALL");
     if (reply === null) return { unsuited: `${id} runs without replication` };
     return { ...jsonIn<InstallOffer>(reply), id, shard, role, host: endpoint.host };
   } catch (error) {
@@ -56,16 +64,49 @@ function surveyOf(
   const serving = chosen.filter(({ kind }) => kind === "installed").map(({ shard }) => shard);
   const occupied = chosen.find(({ kind, shard }) => kind === "occupied" && !serving.includes(shard));
   if (occupied) return { unsuited: `${occupied.id} ${occupied.reason}` };
-  const wanted = Math.max(...all.map(({ shards = 0 }) => shards));
-  const shards = new Set([...Array(wanted).keys(), ...all.map(({ shard }) => shard), only ?? 0]);
+  const shards = new Set([...Array(wantedIn(all)).keys(), ...all.map(({ shard }) => shard), only ?? 0]);
   const others = all.filter((each) => !chosen.includes(each) && each.role === "primary");
   for (const shard of shards) {
     const group = (shard === (only ?? shard) ? chosen : others).filter((each) => each.shard === shard);
     if (group.length === 0) throw notYet(`shard ${shard} does not answer`);
     if (shard === (only ?? shard) && !serving.includes(shard)) checkComplete(group);
   }
+  return listing(chosen, others, secrets);
+}
+
+/** Leaves out whoever can't take part now. */
+async function partialSurvey(
+  members: Members,
+  found: readonly Member[],
+  secrets: readonly string[],
+): Promise<InstallSurvey | Unsuited> {
+  const ask = (member: Member) =>
+    askForOffer(members, member, true).catch((error: unknown) => ({
+      unsuited: `${member.report.id} fails: ${messageOf(error)}`,
+    }));
+  const answers = await Promise.all(found.map(ask));
+  const offers = answers.flatMap((answer) => ("unsuited" in answer ? [] : answer));
+  const failures = answers.flatMap((answer) => ("unsuited" in answer ? answer.unsuited : []));
+  if (offers.length === 0) throw notYet(failures.join("; "));
+  const peers = [...new Set(offers.flatMap((offer) => offer.peers))];
+  const silent = [
+    ...peers.filter((peer) => !found.some(({ report }) => report.id === peer)),
+    ...[...Array(Math.max(1, wantedIn(offers))).keys()]
+      .filter((shard) => !found.some(({ report }) => report.shard === shard))
+      .map((shard) => `shard ${shard}`),
+  ];
+  return { ...listing(offers, [], secrets), missing: [...failures, ...silent.map((who) => `${who} does not answer`)] };
+}
+
+const wantedIn = (offers: readonly Offered[]): number => Math.max(...offers.map(({ shards = 0 }) => shards));
+
+/** `others` are the primaries of the shards that keep their data. */
+function listing(chosen: readonly Offered[], others: readonly Offered[], secrets: readonly string[]): InstallSurvey {
   if (secrets.length === 0) throw notYet("the agent's pod does not have the members' secret yet");
-  const running = { hasShards: wanted > 0, others: others.flatMap(({ record }) => record ?? []) };
+  const running = {
+    hasShards: wantedIn([...chosen, ...others]) > 0,
+    others: others.flatMap(({ record }) => record ?? []),
+  };
   return {
     members: chosen.flatMap(({ id, shard, host, port }) => (port === undefined ? [] : { id, shard, host, port })),
     secrets,
@@ -75,6 +116,7 @@ function surveyOf(
         copies.map(({ details }) => details as CopyFacts),
         running,
       ),
+    reviewStandby: (shards) => reviewStandby(shards, running.hasShards),
   };
 }
 

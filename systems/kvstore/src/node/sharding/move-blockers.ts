@@ -8,7 +8,7 @@ import { hasSplitStrings } from "../../store/format-mark.ts";
 import { IMPORT_UNDER_WAY } from "../../store/slot-ownership.ts";
 import { SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../../store/versions.ts";
 
-export interface ShardBackend extends Pick<Backend, "store" | "disk"> {
+export interface ShardBackend extends Pick<Backend, "store" | "disk" | "closure"> {
   readonly log: Pick<MemberLog, "dataId" | "status" | "canRead" | "subscribe">;
   /** The setting SPLIT_STRINGS. */
   readonly maySplitStrings: boolean;
@@ -23,6 +23,7 @@ export function moveBlockersOf(
 ): MoveBlockers {
   const { store, log, disk } = backend;
   const obstacle =
+    (backend.closure?.refusal && "the store is closed") ??
     whyNotSharded(backend, shard) ??
     (log.status().mode === "async" ? ASYNC : undefined) ??
     (store.isImporting ? IMPORT_UNDER_WAY : undefined) ??

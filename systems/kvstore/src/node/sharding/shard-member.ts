@@ -279,6 +279,7 @@ export class MemberShards implements Shards {
       now: () => performance.now(),
       dataId: () => log.dataId,
       isCurrent: () => log.canRead() && !store.isRestoring,
+      isClosed: () => this.#options.closure?.refusal !== undefined,
       record: () => this.#record,
       commit: (change, rows, done) => {
         // Deferred: the next step may walk many keys, and clients' replies come first.

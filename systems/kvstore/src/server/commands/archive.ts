@@ -11,6 +11,7 @@ import { ByteReader, sizedLength, varintSize, writeSized, writeVarint } from "..
 import { usedBytesOf } from "../../store/pages.ts";
 import { canReadNow, checkIntact, checkPrimary, failureReply } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";
+import { reasonIn } from "../closure.ts";
 import type { Args } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
@@ -36,6 +37,8 @@ export interface MemberReport {
   readonly mayHaveLostData: boolean;
   /** Whether it knows ARCHIVE PAGES. Absent before 0.4.0. */
   readonly servesPages?: boolean;
+  /** Whether it knows ARCHIVE CLOSE. Absent before 0.4.0. */
+  readonly canClose?: boolean;
   /** About what a page copy takes. Absent before 0.4.0. */
   readonly usedBytes?: number;
   /** The shards that have slots or may get some. */
@@ -60,6 +63,7 @@ function reportOf(backend: Backend): MemberReport {
     slots: record && ownSlots(record),
     mayHaveLostData: shards !== undefined && !hasHadSlots && shards.progress().slotsUnavailable > 0,
     servesPages: store.baseBackup !== undefined,
+    canClose: backend.closure !== undefined,
     usedBytes: usedBytesOf(store.use) + store.use.pendingBytes,
     shards: shards ? shardsInUse(shards) : [0],
     members: (topology?.groups() ?? []).flatMap(({ shard, members }) =>
@@ -113,9 +117,14 @@ function release({ server: { backend } }: Session): Reply {
 }
 
 /** Answers an `InstallOffer`, or null. The data goes to the port that it names, where the members' secret is needed. */
-async function offerToInstall({ server: { backend } }: Session): Promise<Reply> {
+async function offerToInstall({ server: { backend } }: Session, isPartial: boolean): Promise<Reply> {
   const refuse = (error: unknown) => new ReplyError(`ERR this member can't take a backup now: ${messageOf(error)}`);
-  return backend.installer?.offer().then((offer) => JSON.stringify(offer), refuse) ?? null;
+  return backend.installer?.offer(isPartial).then((offer) => JSON.stringify(offer), refuse) ?? null;
+}
+
+/** Answers at once: 1 if this member is the primary and the order has taken full effect, else 0. Repeat it until then. */
+function setClosed({ server: { backend } }: Session, reason: string | undefined): Reply {
+  return backend.closure ? Number(backend.closure.order(reason)) : NO_LOG;
 }
 
 async function readEntries(backend: Backend, reader: MemberLog["readCommitted"], args: Args): Promise<Reply> {
@@ -157,7 +166,11 @@ const { subcommands, run } = container<Session, [], Promise<Reply>>("archive", {
   WATCH: { arity: 2, run: watch },
   FINAL: { arity: 4, run: readFinalLog },
   RELEASE: { arity: 2, run: release },
-  INSTALL: { arity: 2, run: offerToInstall },
+  INSTALL: { arity: 2, run: (session) => offerToInstall(session, false) },
+  // It is asked every few seconds, so it needs no Kubernetes API.
+  STANDBY: { arity: 2, run: (session) => offerToInstall(session, true) },
+  CLOSE: { arity: 3, run: (session, args) => setClosed(session, reasonIn(args[1] as Buffer)) },
+  OPEN: { arity: 2, run: (session) => setClosed(session, undefined) },
 });
 
 const IN_MULTI = new ReplyError("ERR ARCHIVE is not allowed inside MULTI");

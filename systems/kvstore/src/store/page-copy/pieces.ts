@@ -10,7 +10,7 @@
 import { LMDB_FORMAT, PAGE_SIZES } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { crc32 } from "@node-rs/crc32";
-import { badSnapshot } from "../snapshot.ts";
+import { badSnapshot, otherVersion } from "../snapshot.ts";
 import { ALL_TABLES, TABLE_NAMES, type TableSet } from "../table-names.ts";
 
 /** The version of the stream, and the `snapshotFormat` of members that can install it. */
@@ -148,5 +148,3 @@ export function readHeader(json: Buffer): CopyHeader {
   }
   throw otherVersion();
 }
-
-const otherVersion = () => badSnapshot("it is not a snapshot of this version of kvstore");
