@@ -1,7 +1,7 @@
 /** A standby follows shards that move slots. Each shard's archive ends somewhere else, and the copies are settled. */
 import { seedCount } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { reviewStandby } from "../src/archive/standby/review.ts";
+import { copiesIn, reviewStandby } from "../src/archive/standby/review.ts";
 import { mustWait, settle, settledRecord } from "../src/archive/standby/settle.ts";
 import { applyChange, ownSlots } from "../src/shards/record.ts";
 import { countSlots, SLOTS } from "../src/shards/slot.ts";
@@ -103,6 +103,12 @@ it("does not wait for a target that was removed and made anew, but for one that 
   const waitsAt = (timeMs: number) =>
     mustWait({ shard: 0, record: released, timeMs: 50 }, [{ shard: 1, record: joined(1, "other"), timeMs }]);
   expect([waitsAt(10), waitsAt(90)]).toEqual([true, false]);
+});
+
+it("does not wait for a target that the source has removed since, but for one that it has added again", () => {
+  const waitsFor = (removedAtMs: number) =>
+    mustWait({ shard: 0, record: released, timeMs: 50 }, copiesIn([{ shard: 1, details: undefined, removedAtMs }]));
+  expect([waitsFor(90), waitsFor(10)]).toEqual([false, true]);
 });
 
 it.each([

@@ -13,7 +13,7 @@ import { createSerialQueue } from "@coracle/base/async";
 import { replaceFile } from "@coracle/base/files";
 import { inSyncOf, type MemberLog } from "@coracle/lease-log";
 import { KvStoreError, messageOf } from "../errors.ts";
-import type { Closure } from "../server/closure.ts";
+import type { Closure } from "../server/backend.ts";
 import type { ReplicaOptions } from "./replica-options.ts";
 
 export const CLOSED_ANNOTATION = "coracle.dev/closed";

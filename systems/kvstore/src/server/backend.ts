@@ -3,12 +3,12 @@
 import type { FinalLogOffer, InstallerState } from "@coracle/backup/member";
 import type { Damage, IntegrityProblem } from "@coracle/base/integrity";
 import type { LogStatus, MemberLog, ReplicatedLog } from "@coracle/lease-log";
+import type { KvStoreError } from "../errors.ts";
 import type { ShardRecord } from "../shards/record.ts";
 import type { Endpoint } from "../shards/topology.ts";
 import type { Shards } from "../shards/types.ts";
 import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
-import type { Closure } from "./closure.ts";
 
 /** Whether a replica answers reads: never, always, or only while its data is at most `maxStalenessMs` old. */
 export type ReplicaReads = "never" | "stale" | "bounded";
@@ -23,6 +23,18 @@ export interface InstallOffer extends InstallerState {
   /** The setting SHARDS. */
   readonly shards: number | undefined;
   readonly record: ShardRecord | undefined;
+}
+
+/** Whether a standby has taken this store's place; see closure.ts. */
+export interface Closure {
+  /** Set while the store is closed. Its message is the clients' reply. */
+  readonly refusal: KvStoreError | undefined;
+  /** The member's log, which rejects with `refusal`. That stops what was admitted earlier, such as a running script. */
+  readonly log: Pick<ReplicatedLog, "propose" | "readBarrier" | "isReplaying">;
+  /** May be called more than once. */
+  onClosed: ((refusal: KvStoreError) => void) | undefined;
+  /** Closes the store, or opens it with `undefined`. True if this member is the primary, and nothing is left to wait for. */
+  order(reason: string | undefined): boolean;
 }
 
 export interface Backend {
@@ -42,7 +54,6 @@ export interface Backend {
   readonly firstLoad?: { readonly isAwaited: boolean; readonly isStandby?: boolean } | undefined;
   /** Whether a store that has lost its data still waits for its restore; see restore-gate.ts. */
   readonly restoreGate?: { readonly isClosed: boolean; open(): Promise<void> } | undefined;
-  /** Whether a standby has taken this store's place; see closure.ts. */
   readonly closure?: Closure | undefined;
   readonly reads: ReplicaReads;
   readonly maxStalenessMs: number;

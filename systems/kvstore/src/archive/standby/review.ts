@@ -6,7 +6,7 @@ import { describeKeys } from "../content.ts";
 import { type CopiedShard, type Settlement, settle, settledRecord } from "./settle.ts";
 
 /** `StandbyCopy.details`. */
-export interface StandbyFacts extends Omit<CopiedShard, "shard"> {
+export interface StandbyFacts extends Pick<CopiedShard, "record" | "timeMs"> {
   /** With hidden and expired ones. */
   readonly keys: number;
   /** Whether databases other than 0 have some of them. */
@@ -21,7 +21,7 @@ type Copy = CopiedShard & StandbyFacts;
 const UNKNOWN: StandbyFacts = { record: undefined, timeMs: 0, keys: 0, isPartial: true };
 
 export const copiesIn = (shards: readonly ShardFacts[]): readonly Copy[] =>
-  shards.map(({ shard, details }) => ({ ...((details as StandbyFacts | undefined) ?? UNKNOWN), shard }));
+  shards.map(({ details, ...facts }) => ({ ...((details as StandbyFacts | undefined) ?? UNKNOWN), ...facts }));
 
 /** A source without shards becomes shard 0 of a standby that has several. */
 export const needsRecords = (copies: readonly CopiedShard[]): boolean =>

@@ -24,6 +24,8 @@ export interface CopiedShard {
   readonly record: ShardRecord | undefined;
   /** Of its last entry. */
   readonly timeMs: number;
+  /** See `ShardFacts`. */
+  readonly removedAtMs?: number | undefined;
 }
 
 export interface Settlement {
@@ -54,7 +56,8 @@ export function mustWait({ shard, record, timeMs }: CopiedShard, shards: readonl
   const others = ofStore(shards, record?.storeId).filter((other) => other.shard !== shard);
   const target = others.find((other) => other.shard === move.to);
   if (sealedIn(target?.record)?.id === move.id) return false;
-  // The target was removed and made anew since, so no copy will ever show this move.
+  // The target has passed the slots on, and was removed or made anew. Perhaps no copy will ever show this move.
+  if (target?.removedAtMs !== undefined && target.removedAtMs > timeMs) return false;
   if (target?.record && target.record.incarnation !== move.target && target.timeMs > timeMs) return false;
   const later = others.flatMap((other) => other.record?.claims ?? []).filter(({ epoch }) => epoch >= move.epoch);
   return without(move.slots, slotsOf(latestClaims(later))).length > 0;
