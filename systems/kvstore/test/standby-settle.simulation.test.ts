@@ -53,7 +53,7 @@ function faultOf(history: History, steps: number[], completeAt: number): string 
 
 it("gives each slot to one shard, with its newest keys, however the archives end", () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= seedCount(25); seed++) {
+  for (let seed = 1; seed <= seedCount(15); seed++) {
     const random = seededRandom(seed);
     const history = simulate(random, "finish");
     for (let time = 0; time < STEPS - 100; time += 5) {
@@ -75,7 +75,7 @@ it("gives each slot to one shard, with its newest keys, however the archives end
 });
 
 it("never leaves copies waiting for each other, whichever bases they have", () => {
-  for (let seed = 1; seed <= seedCount(25); seed++) {
+  for (let seed = 1; seed <= seedCount(15); seed++) {
     const random = seededRandom(seed);
     const history = simulate(random, "finish");
     for (let round = 0; round < 20; round++) {

@@ -141,5 +141,6 @@ test("a standby replays the slots' way through a shard that came and went before
   await using standby = await startStandbyOf(archive, { shards: 1, wanted: 1 });
   await standby.caughtUp();
   expect(await standby.promote({ kind: "rehearsal" })).toMatchObject({ outcome: "promoted", warnings: [] });
-  expect(await contentOf(standby.store)).toEqual(await contentOf(source));
+  const values = Object.fromEntries(KEYS.map((key) => [key, key]));
+  expect(await contentOf(standby.store)).toEqual({ size: KEYS.length, values });
 });

@@ -11,8 +11,8 @@ import { usedBytesOf } from "../../store/pages.ts";
 import { SizeCounter } from "../../store/size-counter.ts";
 import { openStore, type Store } from "../../store/store.ts";
 import { PAGES_FILE } from "../content.ts";
+import { applyInSlices, detach, receiveBase, scrubAndDigest, WRITE_DELAY_MS } from "../copy-steps.ts";
 import type { CopyFacts } from "./review.ts";
-import { applyInSlices, detach, receiveBase, scrubAndDigest, WRITE_DELAY_MS } from "./steps.ts";
 
 /** Has the position of the history's last entry, once the copy has that. */
 const END_FILE = "end.json";

@@ -18,7 +18,7 @@ import { markSplitStrings } from "../../store/format-mark.ts";
 import { usedBytesOf } from "../../store/pages.ts";
 import { openStore, type Store } from "../../store/store.ts";
 import { BASE_FILE, PAGES_FILE } from "../content.ts";
-import { applyInSlices, detach, receiveBase, scrubAndDigest, WRITE_DELAY_MS } from "../install/steps.ts";
+import { applyInSlices, detach, receiveBase, scrubAndDigest, WRITE_DELAY_MS } from "../copy-steps.ts";
 import { copiesIn, findObstacle, needsRecords, type StandbyFacts } from "./review.ts";
 import { mustWait, settle, settledRecord } from "./settle.ts";
 

@@ -1,18 +1,18 @@
-/** The steps by which a member builds a copy of its shard, for a restore (stage.ts) or a standby. */
+/** The steps by which a member builds a copy of its shard, for a restore (install/stage.ts) or a standby. */
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { LogEntry } from "@coracle/backup/archive";
 import type { InstallJob, RemoteHistory } from "@coracle/backup/member";
 import { dataFileIn } from "@coracle/base/lmdb";
-import { EMPTY } from "../../buffers.ts";
-import { ownSlots } from "../../shards/record.ts";
-import { METADATA_EDITS, metadataArguments, metadataNames } from "../../store/metadata.ts";
-import { PAGES_FORMAT } from "../../store/page-copy/pieces.ts";
-import type { Store } from "../../store/store.ts";
-import { baseFileOf, ContentDigest } from "../content.ts";
-import { type InstalledBase, installBase } from "../install-base.ts";
-import { applyEntry } from "../replay.ts";
+import { EMPTY } from "../buffers.ts";
+import { ownSlots } from "../shards/record.ts";
+import { METADATA_EDITS, metadataArguments, metadataNames } from "../store/metadata.ts";
+import { PAGES_FORMAT } from "../store/page-copy/pieces.ts";
+import type { Store } from "../store/store.ts";
+import { baseFileOf, ContentDigest } from "./content.ts";
+import { type InstalledBase, installBase } from "./install-base.ts";
+import { applyEntry } from "./replay.ts";
 
 /** A kill costs about this much of the replay. */
 export const WRITE_DELAY_MS = 10_000;
