@@ -319,7 +319,8 @@ export class FaultRun {
       // Only now can a deposed leader give an answer that is provably stale.
       if (this.#plan && endsTerm && injection.heal) this.#load?.burst(HOLD_AFTER_FAILOVER_MS);
       const holdMs = injection.lasts ? input.holdMs : afterFailoverMs;
-      if (injection.heal) await Promise.all([this.#sleep(holdMs), hasFailedOver && this.#awaitWrites()]);
+      const needsWrites = hasFailedOver && !injection.awaitsWrites;
+      if (injection.heal) await Promise.all([this.#sleep(holdMs), needsWrites && this.#awaitWrites()]);
     } finally {
       this.isFaultHeld = false;
       await injection.heal?.();

@@ -54,10 +54,12 @@ const pausePartition: Fault = {
     const wakeUp = async (): Promise<void> => {
       input.burst?.(AWAKE_MS);
       await thaw();
-      await sleep(input, AWAKE_MS);
+      // On a slow machine these writes take long. A leader that slept through them would find its lease over.
+      await Promise.all([sleep(input, AWAKE_MS), input.newLeaders().length > 0 && input.awaitWrites?.()]);
     };
     return {
       how: `${input.leader.name} cut off and frozen, later woken up while still cut off`,
+      awaitsWrites: true,
       heal: () => wakeUp().finally(reconnect),
       findings: () => failoverFindings(input, "pause-partition"),
     };

@@ -68,6 +68,8 @@ export interface Injection {
   readonly lasts?: true;
   /** Set if clients should give up on the leader and come back, so that their new requests wait when it wakes up. */
   readonly outlastsClients?: true;
+  /** Set if `heal` calls `awaitWrites` itself. The default plan then does not wait for them before. */
+  readonly awaitsWrites?: true;
   /** Resolves when the change that makes up the fault is complete. */
   readonly completed?: () => Promise<void>;
   /** What the fault adds to its report. Asked once the system has settled. */
