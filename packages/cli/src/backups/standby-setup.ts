@@ -3,8 +3,8 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isBackupError } from "@coracle/backup";
 import {
+  describeStandbySource,
   generateKeyFile,
-  listBackups,
   openBackups,
   parseDestination,
   parseIdentities,
@@ -34,6 +34,7 @@ import {
 interface Source {
   readonly store: string;
   readonly shards: readonly number[];
+  readonly isEncrypted: boolean;
   readonly recipients: readonly string[];
 }
 
@@ -93,10 +94,7 @@ async function readSource(
   if (parseDestination(url).kind === "bucket" && env.AWS_ACCESS_KEY_ID === undefined) return undefined;
   try {
     using destination = await openBackups(url, { system: system.name }, probeOptions(route, { ...facts, env }));
-    const listing = await listBackups(system.name, { destination, store: storeOf(destination, store) });
-    const chosen = listing.stores.find((each) => each.store === listing.latest?.store) ?? listing.stores.at(-1);
-    if (!chosen) throw refusal(listing.text);
-    return { store: chosen.store, shards: chosen.shards, recipients: chosen.recipients ?? [] };
+    return await describeStandbySource(system.name, { destination, store: storeOf(destination, store) });
   } catch (error) {
     if (!isBackupError(error)) throw error;
     if (error.code === "unavailable" && mayBeOnlyForPods(url, route, facts)) return undefined;
@@ -119,7 +117,7 @@ async function keyOf(
 ): Promise<Key | undefined> {
   if (file === undefined) {
     if (stored) return { text: stored, recipients: await parseRecipients(stored, "The standby's Secret") };
-    if (!source?.recipients.length) return undefined;
+    if (!source?.isEncrypted) return undefined;
     throw refusal(`${url} is encrypted. Give the standby a key of its own, which is created: --standby-key FILE.`);
   }
   const existing = await readKeyFile(file, "--standby-key");
@@ -135,8 +133,8 @@ async function keyOf(
   return { text, recipients, note: `Created the standby's key ${file}.` };
 }
 
-function requireRecipient({ name }: System, { recipients }: Source, key: Key, url: string): void {
-  if (recipients.length === 0 || key.recipients.some((own) => recipients.includes(own))) return;
+function requireRecipient({ name }: System, { isEncrypted, recipients }: Source, key: Key, url: string): void {
+  if (!isEncrypted || key.recipients.some((own) => recipients.includes(own))) return;
   const lines = [
     key.note,
     `The newest base backup in ${url} is not encrypted for the standby's key. Nothing was applied.`,

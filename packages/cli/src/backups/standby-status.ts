@@ -30,7 +30,7 @@ const lagText = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(1)
 export function standbyLines(report: StandbyReport): string[] {
   const problems = report.problems.map((problem) => `  ${problem}`);
   if (report.state === "unknown") return [`Standby: unknown, of ${report.url}`, ...problems];
-  const { state, url, store, lagMs, summary, members, nowMs, isSourceIdle, isSourceSilent } = report;
+  const { state, url, store, lagMs, summary, members, nowMs, isSourceIdle } = report;
   const lag = lagMs === null ? "no whole copy" : `${lagText(lagMs)} behind`;
   const copies = members.filter(({ index }) => index !== null).length;
   const scrubs = members.flatMap(({ scrubbedAtMs }) => scrubbedAtMs ?? []);
@@ -42,13 +42,12 @@ export function standbyLines(report: StandbyReport): string[] {
     `The source is ${store === null ? "not found yet" : `store ${store}`}, in ${url}`,
     copies > 0 && `${copies} of ${members.length} members have a copy${summary ? ` (${summary})` : ""}, ${scrubbed}`,
     ...loadingPhrases(report),
-    isSourceSilent && "The source's agent is silent: the source may be lost, or have writes that are not archived",
-    isSourceIdle && !isSourceSilent && "The source is idle, which its agent confirms every 30 s",
+    isSourceIdle && "The source is idle, which its agent confirms every 30 s",
   ];
   return [`Standby: ${state}, ${lag}`, ...details.flatMap((line) => (line ? `  ${line}` : [])), ...problems];
 }
 
-export const loadingPhrases = ({ members }: Pick<StandbyStatus, "members">): string[] =>
+const loadingPhrases = ({ members }: Pick<StandbyStatus, "members">): string[] =>
   members.flatMap(({ id, loadedShare: share }) =>
     share === null ? [] : `${id} has loaded ${Math.floor(100 * share)}% of a base backup`,
   );
@@ -61,9 +60,7 @@ export function successionLines({ promotion, successor, notes }: SuccessionStatu
     ...(promotion
       ? [`Promoted: ${KINDS[promotion.kind]}, at ${timeOf(promotion.atMs)}, from store ${promotion.parent}`]
       : []),
-    ...(successor
-      ? [`${successor.isClosed ? "Closed" : "Closing"}: replaced by store ${successor.store}, in ${successor.place}`]
-      : []),
+    ...(successor ? [`${successor.isClosed ? "Closed" : "Closing"}: replaced by store ${successor.store}`] : []),
     ...notes.map((note) => `  ${note}`),
   ];
 }

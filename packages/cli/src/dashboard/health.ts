@@ -32,7 +32,7 @@ export function backupHealthOf(status: BackupStatus): Health {
     .join(". ");
   if (status.state === "standby")
     return { state: ["starting", "following"].includes(status.standby.state) ? "waiting" : "ill", text };
-  if (succession?.successor || succession?.isParentServing) return { state: "ill", text };
+  if (succession?.successor || succession?.isParentServing || succession?.isParentUntold) return { state: "ill", text };
   if ("problem" in status || "warnings" in status) return { state: "ill", text };
   return { state: status.state === "restorable" ? "well" : "waiting", text };
 }

@@ -4,7 +4,6 @@ import type { StandbyStatus } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { askStandby } from "../backups/agent.ts";
 import type { AgentPlan } from "../backups/install.ts";
-import { loadingPhrases } from "../backups/standby-status.ts";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
 import { throttled } from "../progress.ts";
@@ -24,7 +23,7 @@ export async function waitForCopies(plan: AgentPlan, options: WaitOptions): Prom
     const answer = await askStandby(plan).catch((error: unknown) => `The agent can't be asked: ${messageOf(error)}.`);
     if (answer === undefined) return false;
     const status = typeof answer === "string" ? undefined : answer;
-    if (status?.state === "following" || status?.state === "promoting") return true;
+    if (status && hasAllCopies(status)) return true;
     const now = performance.now();
     const loaded = status ? loadedOf(status) : 0;
     if (loaded > mostLoaded) [advancedAt, mostLoaded] = [now, loaded];
@@ -38,12 +37,21 @@ export async function waitForCopies(plan: AgentPlan, options: WaitOptions): Prom
   }
 }
 
+/** A source that is lost stalls the standby, which can be promoted all the same. */
+const hasAllCopies = ({ state, isSourceSilent, members }: StandbyStatus): boolean =>
+  ["following", "promoting"].includes(state) ||
+  (state === "stalled" && isSourceSilent && members.every(({ index }) => index !== null));
+
 const loadedOf = ({ members }: StandbyStatus): number =>
   members.reduce((sum, { index, loadedShare }) => sum + (index === null ? (loadedShare ?? 0) : 1 + index), 0);
 
-function pendingText(status: StandbyStatus): string {
-  const { members, problems } = status;
+/** The agent's problems include a sentence about each member that is only on its way. */
+const ON_ITS_WAY = /^\S+ (has no copy yet|loads a base backup|opens its copy)\.$/;
+
+function pendingText({ members, problems }: StandbyStatus): string {
+  const shares = members.flatMap(({ loadedShare }) => loadedShare ?? []);
+  const loaded = shares.length > 0 ? `; the slowest has loaded ${Math.floor(100 * Math.min(...shares))}%` : "";
   const copies = `${members.filter(({ index }) => index !== null).length} of ${members.length} members have a copy`;
-  const progress = members.length > 0 ? [copies, ...loadingPhrases(status)].join("; ") : "It looks for its members";
-  return [`${progress}.`, ...problems].join(" ");
+  const progress = members.length > 0 ? `${copies}${loaded}.` : "It looks for its members.";
+  return [progress, ...problems.filter((problem) => !ON_ITS_WAY.test(problem))].join(" ");
 }

@@ -103,7 +103,7 @@ export async function planStandby(
   const source = agent?.standby?.source;
   if (old && source?.store === old.store)
     throw new CliError(
-      `${url} leads to this store itself. Name the URL to which its successor backs up. Nothing was changed.`,
+      `${url} has no backup of this store's successor. Nothing was changed. Wait for its first one, or name the URL to which it backs up.`,
     );
   const shardSettings = await shardSettingsFor(call, { found, kind }, source?.shards);
   if (old) await confirmDeletion(call, found, old);

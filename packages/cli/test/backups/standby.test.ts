@@ -147,7 +147,7 @@ describe("status", () => {
       notes: ["It lacks nothing."],
     };
     const text = summaryText({ ...store, succession });
-    expect(text).toContain("Closed: replaced by store s2, in cluster west\n  It lacks nothing.");
+    expect(text).toContain("Closed: replaced by store s2\n  It lacks nothing.");
     expect(text).not.toContain("Connect");
   });
 
