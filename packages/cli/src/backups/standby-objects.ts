@@ -1,6 +1,7 @@
 /** What a standby needs beyond an ordinary store and its backup agent. Pure. */
 import { mainContainer } from "@coracle/kube";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { CronJob } from "kubernetes-types/batch/v1.js";
 import type { EnvVar } from "kubernetes-types/core/v1.js";
 import { agentName, standbyKeyName } from "../installations/labels.ts";
 import type { Manifest } from "../manifests.ts";
@@ -48,8 +49,15 @@ export function withStandbyAccess(system: Store, object: Manifest): Manifest {
   return agent;
 }
 
-export const asStandbyMembers = (set: Manifest): Manifest =>
-  withVariable(set, { name: MEMBER_VARIABLE, value: "true" });
+/** Changes the store's StatefulSets, and the CronJob of its nightly backups, which would fail until the promotion. */
+export function asStandby(object: Manifest): Manifest {
+  if (object.kind === "StatefulSet") return withVariable(object, { name: MEMBER_VARIABLE, value: "true" });
+  if (object.kind !== "CronJob") return object;
+  const copy = structuredClone(object);
+  const args = mainContainer((copy as CronJob).spec?.jobTemplate.spec?.template)?.args;
+  if (args?.[0] === "backup") args.push("--skip-standby");
+  return copy;
+}
 
 export const hasStandbyMembers = (set: Manifest): boolean =>
   mainContainer(templateOf(set))?.env?.some(({ name, value }) => name === MEMBER_VARIABLE && value === "true") === true;

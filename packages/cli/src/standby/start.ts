@@ -6,7 +6,7 @@ import { askAgent, findAgent } from "../backups/agent.ts";
 import { type AgentPlan, applySettings } from "../backups/install.ts";
 import { standbyUrlOf } from "../backups/settings.ts";
 import type { SetupFlags } from "../backups/setup.ts";
-import { asStandbyMembers, hasStandbyMembers } from "../backups/standby-objects.ts";
+import { asStandby, hasStandbyMembers } from "../backups/standby-objects.ts";
 import { standbyReportOf } from "../backups/standby-status.ts";
 import { isConfirmed } from "../confirm.ts";
 import { getCurrent, itemName, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
@@ -115,10 +115,7 @@ export async function planStandby(
           runStep(`Delete the data of ${placeOf(found)}`, (log) => deleteOldStore(found, old, { timeoutMs, log })),
         );
       const sharded = await withShards(plain, shardSettings);
-      const items = sharded.items.map((item) =>
-        item.object.kind === "StatefulSet" ? { ...item, object: asStandbyMembers(item.object) } : item,
-      );
-      return { ...sharded, items };
+      return { ...sharded, items: sharded.items.map((item) => ({ ...item, object: asStandby(item.object) })) };
     },
     async writeSettings(report) {
       if (kind !== "new" || !agent) return;

@@ -115,6 +115,20 @@ function addStatus(command: Command): void {
     });
 }
 
+interface BackupFlags {
+  readonly keep: number;
+  readonly fromReplica?: boolean;
+  readonly skipStandby?: boolean;
+  readonly format: "kvstore" | "rdb";
+}
+
+/** Any other failure is left to the backup. */
+const isStandby = (target: Target): Promise<boolean> =>
+  callOnce(target, "DBSIZE").then(
+    () => false,
+    (error: Error) => error.message.includes("this store is a standby"),
+  );
+
 function addBackup(command: Command): void {
   command
     .command("backup <folder>")
@@ -127,6 +141,7 @@ function addBackup(command: Command): void {
     )
     .option("--from-replica", "copy from an in-sync replica behind --host, and from the primary only if there is none")
     .option("--allow-missing-slots", "if a shard is lost, copy the others, and name the slots that are missing")
+    .option("--skip-standby", "succeed without a backup if the store is a standby")
     .addOption(
       new Option("--format <format>", "rdb writes a dump that Redis can load")
         .choices(["kvstore", "rdb"])
@@ -138,7 +153,9 @@ function addBackup(command: Command): void {
         .implies({ format: "rdb" }),
     )
     .addHelpText("after", "\nExample:\n  kvstore backup /backup --keep 7 --from-replica --host kvstore-headless")
-    .action(async (dir: string, options: { keep: number; fromReplica?: boolean; format: "kvstore" | "rdb" }) => {
+    .action(async (dir: string, options: BackupFlags) => {
+      if (options.skipStandby && (await isStandby(targetOf(command))))
+        return print("No backup was taken: this store is a standby, and has no data of its own.");
       const { backup, describeBackup } = await import("../backup/backup.ts");
       const result = await backup({ target: targetOf(command), dir, ...options });
       for (const failure of result.failures ?? []) writeErr(`${failure}\n`);
