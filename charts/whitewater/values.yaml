@@ -111,6 +111,15 @@ startFromBackup:
   # For encrypted backups: a Secret with the age private key under `key`.
   existingKeySecret: ""
 
+# A new store serves no client, and follows another store's archive until `coracle promote`. Needs backup.url.
+standby:
+  # The source's backup.url. If its FULLNAME is not this one's, add /installations/FULLNAME to the path.
+  url: ""
+  # Which store, if there are several. `coracle status` lists them.
+  store: ""
+  # For encrypted backups: a Secret with the standby's age private key under `key`. Needs backup.recipients.
+  existingKeySecret: ""
+
 image:
   # The name in the registry. Default: whitewater.
   repository: ""

@@ -176,8 +176,45 @@ const nightly = (name: string, { failedAt = 0, nextAt = 86_460 }): Series[] => [
   }).map(([series, value]) => ({ series, values: `${value}x20` })),
 ];
 
+/** A store with one member, and the metrics of its agent. */
+function standbyScenarios(system: "kvstore" | "whitewater"): Scenario[] {
+  const prefix = system[0].toUpperCase() + system.slice(1);
+  const agent = (metrics: Metrics, state?: string, until = 20) =>
+    pod(system, "shop/a", metrics, {
+      ordinal: 9,
+      until,
+      labels: `system="${system}"${state ? `, state="${state}"` : ""}`,
+    });
+  const standby = (state: string, metrics: Metrics = {}, until = 20) => [
+    ...agent({ coracle_standby_state: "1" }, state, until),
+    ...agent({ coracle_standby_lag_seconds: "31", ...metrics }, undefined, until).slice(1),
+  ];
+  const promoted = { coracle_backup_restorable_timestamp_seconds: "_x4 240+60" };
+  const rows: [string, Series[], ...string[]][] = [
+    ["a standby of an idle source", standby("following")],
+    ["a standby that loads its first copy", standby("starting", { coracle_standby_lag_seconds: "9999" })],
+    [
+      "a standby whose source has no agent",
+      standby("following", { coracle_standby_lag_seconds: "0+60" }),
+      "StandbyBehind",
+    ],
+    ["a stopped standby", standby("stopped"), "StandbyNotFollowing"],
+    ["an interrupted promotion", standby("promoting"), "StandbyNotFollowing"],
+    ["a standby without its agent", standby("following", {}, 3), "StandbyAgentDown"],
+    ["a promoted standby", [...standby("following", {}, 3).slice(1), ...agent(promoted)]],
+    ["a closed store", agent({ coracle_backup_store_closed: "1" }), "StoreClosed"],
+    ["a parent that has not closed", agent({ coracle_backup_parent_serving: "1" }), "ParentServing"],
+  ];
+  return rows.map(([name, series, ...alerts]) => ({
+    name,
+    series: [...pod(system, "shop/a", SYSTEMS[system].healthy), ...series],
+    alerts: alerts.map((alert) => `${prefix}${alert} shop/a`),
+  }));
+}
+
 const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
   kvstore: [
+    ...standbyScenarios("kvstore"),
     {
       name: "it waits for its backup",
       series: [
@@ -215,6 +252,7 @@ const SPECIAL: Readonly<Record<string, readonly Scenario[]>> = {
     },
   ],
   whitewater: [
+    ...standbyScenarios("whitewater"),
     {
       name: "a rolling upgrade",
       series: [

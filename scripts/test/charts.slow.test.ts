@@ -86,6 +86,18 @@ describe.runIf(helm).each([
     expect(text.match(new RegExp(`${system}-[a-z]+|app(=|":")${system}|"backup-pvc`, "g"))).toBeNull();
   });
 
+  it("makes a standby of its members, and gives only the agent its key", async () => {
+    const standby = { url: "s3://source", store: "s1", existingKeySecret: "own-key" };
+    const backup = { url: "s3://bucket", recipients: [`age1${"q".repeat(58)}`], trialKeySecret: "trial" };
+    const objects = await render(system, { standby, backup: { ...backup, trialSchedule: "0 3 * * *" } });
+    const settings = objects[`ConfigMap ${system}-backup-agent`].data;
+    expect(settings).toMatchObject({ STANDBY_URL: "s3://source", STANDBY_STORE: "s1", BACKUP_URL: "s3://bucket" });
+    const having = (text: RegExp) => Object.keys(objects).filter((name) => text.test(JSON.stringify(objects[name])));
+    expect(having(/"own-key"/)).toEqual([`Deployment ${system}-backup-agent`]);
+    expect(having(/"STANDBY"(:|,"value":)"true"/)).toHaveLength(1);
+    expect(objects).toHaveProperty([`Role ${system}-backup-agent`]);
+  });
+
   it("lets no service account change a pod or a StatefulSet of another name", async () => {
     const objects: Manifest[] = Object.values(await render(system, { fullnameOverride: "cache" }));
     const writing = objects
@@ -208,6 +220,13 @@ describe.runIf(helm)("kvstore's chart", () => {
     [{ tls: { existingSecret: "mine" } }, "need tls.enabled"],
     [{ backup: { url: "file:///nfs" } }, "existingClaim"],
     [{ startFromBackup: { url: "s3://bucket" } }, "not enabled"],
+    [{ standby: { store: "s1" } }, "need standby.url"],
+    [{ standby: { url: "s3://bucket" } }, "needs backup.url"],
+    [
+      { standby: { url: "s3://bucket", existingKeySecret: "key" }, backup: { url: "s3://bucket" } },
+      "backup.recipients",
+    ],
+    [{ standby: { url: "file:///nfs" }, backup: { url: "s3://bucket" } }, "only that is mounted"],
     [{ readService: { type: "LoadBalancer" } }, "readService.loadBalancerSourceRanges"],
     [{ backup: { retention: "7d" } }, "no effect without backup.url"],
     [{ image: { tag: 1.1 } }, "tag"],

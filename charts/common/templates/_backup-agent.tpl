@@ -22,6 +22,8 @@ The last four are lists as YAML text. Without `rules` for its Role, it gets no t
 {{- range $key, $value := dict "BACKUP_SCHEDULE" $backup.schedule "BACKUP_INTERVAL" $backup.interval "BACKUP_TRIAL_SCHEDULE" $backup.trialSchedule "BACKUP_RETENTION" $backup.retention "BACKUP_RECIPIENTS" (join "," $backup.recipients) }}
   {{- with $value }}{{ $_ := set $settings $key . }}{{ end }}
 {{- end }}
+{{- with ($root.Values.standby).url }}{{ $_ := set $settings "STANDBY_URL" . }}{{ end }}
+{{- with ($root.Values.standby).store }}{{ $_ := set $settings "STANDBY_STORE" . }}{{ end }}
 {{- with $backup.proxy }}{{ $_ := merge $settings (dict "HTTP_PROXY" . "HTTPS_PROXY" .) }}{{ end }}
 {{- with $backup.noProxy }}{{ $_ := set $settings "NO_PROXY" . }}{{ end }}
 {{- if $backup.caBundle }}

@@ -1,8 +1,8 @@
 {{/* What the schema can't refuse, or only with a message that quotes a secret. */}}
 {{- define "common.checkValues" -}}
 {{- $backup := .Values.backup }}
-{{- $plain := dict "backup" (pick $backup "url" "recipients" "proxy" "caBundle") "startFromBackup" .Values.startFromBackup "config" .Values.config }}
-{{- range $name, $values := merge (omit .Values "global" "backup" "startFromBackup" "config") (.Values.validatorOverrides | default dict) }}
+{{- $plain := dict "backup" (pick $backup "url" "recipients" "proxy" "caBundle") "startFromBackup" .Values.startFromBackup "standby" .Values.standby "config" .Values.config }}
+{{- range $name, $values := merge (omit .Values "global" "backup" "startFromBackup" "standby" "config") (.Values.validatorOverrides | default dict) }}
   {{- if kindIs "map" $values }}{{ $_ := set $plain $name (pick $values "config" "url" "extraArgs") }}{{ end }}
 {{- end }}
 {{- range $name, $values := $plain }}{{ include "common.refuseSecrets" (list $name $values) }}{{ end }}
@@ -22,6 +22,7 @@
 {{- end }}
 {{- include "common.checkDestination" (list "backup.url" $backup.url) }}
 {{- include "common.checkDestination" (list "startFromBackup.url" (.Values.startFromBackup).url) }}
+{{- include "common.checkDestination" (list "standby.url" (.Values.standby).url) }}
 {{- include "common.checkSchedule" (list "backup.schedule" $backup.schedule) }}
 {{- include "common.checkSchedule" (list "backup.trialSchedule" $backup.trialSchedule) }}
 {{- with regexFind "^\\d{4}-\\d\\d-\\d\\d" ((.Values.startFromBackup).toTime | default "") }}

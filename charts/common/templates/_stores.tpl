@@ -177,6 +177,47 @@ from:
 {{- if and (not $start.enabled) (or $start.url $start.store $start.toTime) }}
   {{- fail "startFromBackup names a backup, but is not enabled. Set startFromBackup.enabled, or remove the rest." }}
 {{- end }}
+{{- $standby := $values.standby }}
+{{- if and (not $standby.url) (or $standby.store $standby.existingKeySecret) }}
+  {{- fail "standby.store and standby.existingKeySecret need standby.url." }}
+{{- end }}
+{{- if $standby.url }}
+  {{- if not $values.backup.url }}
+    {{- fail "standby.url needs backup.url, to which the store is backed up once it is promoted. It may be the same URL." }}
+  {{- end }}
+  {{- if $start.enabled }}
+    {{- fail "A standby takes its data from standby.url. Turn startFromBackup.enabled off." }}
+  {{- end }}
+  {{- if not $values.persistence.enabled }}
+    {{- fail "A standby keeps its copies on volumes, so it needs persistence.enabled." }}
+  {{- end }}
+  {{- if and (hasPrefix "file:" $standby.url) (not (hasPrefix (print (trimSuffix "/" $values.backup.url) "/") (print $standby.url "/"))) }}
+    {{- fail "A file:// standby.url must be in the folder of backup.url, since only that is mounted." }}
+  {{- end }}
+  {{- if and $standby.existingKeySecret (not (or $values.backup.recipients (contains "BACKUP_RECIPIENTS" (toJson $values.backup.extraEnvVars)))) }}
+    {{- fail "The source's backups are encrypted, but those of the promoted store would not be. Set backup.recipients to the source's public keys and the standby's." }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The private key of a standby's agent. Its other settings are in its ConfigMap, where `coracle` finds them. */}}
+{{- define "common.standbyEnv" -}}
+{{- with .Values.standby.existingKeySecret -}}
+- name: STANDBY_KEY
+  valueFrom:
+    # Optional, so that the private key can leave the cluster after the promotion.
+    secretKeyRef: { name: {{ quote . }}, key: key, optional: true }
+{{- end }}
+{{- end }}
+
+{{- define "common.standbyNote" -}}
+{{- if .Values.standby.url }}
+{{- $target := printf "%s --release %s --namespace %s --context CONTEXT" .System .Installation .Release.Namespace }}
+
+Until it is promoted, this is a standby and serves no client. While standby.url is set, `helm test` checks only that the members answer.
+  coracle status {{ $target }}
+  coracle promote {{ $target }} --dry-run
+{{- end }}
 {{- end }}
 
 {{/* The backup agent's variables for startFromBackup. */}}

@@ -50,6 +50,7 @@ adds pods that no values name, and a rollback leaves some until their slots have
 {{- if .Values.tls.enabled }}{{ $_ := set $settings "TLS_REQUIRED" true }}{{ end }}
 {{- if .Values.tls.requireClientCertificate }}{{ $_ := set $settings "TLS_AUTH_CLIENTS" "yes" }}{{ end }}
 {{- if .Values.startFromBackup.enabled }}{{ $_ := set $settings "START_FROM_BACKUP" true }}{{ end }}
+{{- if .Values.standby.url }}{{ $_ := set $settings "STANDBY" true }}{{ end }}
 {{- if not .Values.persistence.enabled }}{{ $_ := set $settings "EPHEMERAL_DATA" true }}{{ end }}
 {{- if .Values.externalAccess.enabled }}{{ $_ := set $settings "EXTERNAL_SERVICES" (print "coracle.dev/external-access=" .Installation) }}{{ end }}
 {{- with .Values.clusterDomain }}{{ $_ := set $settings "CLUSTER_DOMAIN" . }}{{ end }}

@@ -1,5 +1,5 @@
 {{- include "common.init" . }}
-{{- if .Values.startFromBackup.enabled }}
+{{- if or .Values.startFromBackup.enabled .Values.standby.url }}
   {{- with include "kvstore.orphanedLeases" . }}{{ fail . }}{{ end }}
 {{- end }}
 {{ include "common.backupAgent" (dict "root" . "command" "kvstore" "repository" "coracle/kvstore"
@@ -17,6 +17,7 @@
 - { name: KVSTORE_TLS_DIR, value: /tls }
 - { name: MEMBERS_SECRET_FILE, value: /members/secret }
 {{ include "common.startFromBackupEnv" . }}
+{{ include "common.standbyEnv" . }}
 {{- end }}
 
 {{- define "kvstore.agentMounts" -}}
@@ -30,7 +31,7 @@
 {{- end }}
 
 {{- define "kvstore.agentRules" -}}
-{{- if .Values.startFromBackup.enabled -}}
+{{- if or .Values.startFromBackup.enabled .Values.standby.url -}}
 # The Lease says whether the store still waits for its backup.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]

@@ -26,7 +26,7 @@ spec:
           containers:
             - name: backup
               {{- include "kvstore.container" . | nindent 14 }}
-              args: [backup, /backup, --keep, "{{ int $cronJob.keep }}", --min-keep, "{{ int $cronJob.minKeep }}", --from-replica, --host, {{ .Installation }}-headless, --port, "5555"]
+              args: [backup, /backup, --keep, "{{ int $cronJob.keep }}", --min-keep, "{{ int $cronJob.minKeep }}", --from-replica, {{ if .Values.standby.url }}--skip-standby, {{ end }}--host, {{ .Installation }}-headless, --port, "5555"]
               env:
                 {{- include "common.env" . | nindent 16 }}
                 {{- include "kvstore.clientEnv" . | nindent 16 }}

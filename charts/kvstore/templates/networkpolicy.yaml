@@ -23,7 +23,7 @@ spec:
         - podSelector:
             matchLabels:
               app: {{ .Installation }}
-    # A restore after the loss of all disks, and startFromBackup.
+    # A restore after the loss of all disks, startFromBackup, and a standby.
     - ports:
         - { port: 5559, protocol: TCP }
       from:

@@ -3,6 +3,7 @@
 {{- $settings := dict }}
 {{- if include "common.authSecret" . }}{{ $_ := set $settings "ROOT_PASSWORD_FILE" "/members/root-password" }}{{ end }}
 {{- if .Values.startFromBackup.enabled }}{{ $_ := set $settings "START_FROM_BACKUP" true }}{{ end }}
+{{- if .Values.standby.url }}{{ $_ := set $settings "STANDBY" true }}{{ end }}
 {{- with .Values.clusterDomain }}{{ $_ := set $settings "CLUSTER_DOMAIN" . }}{{ end }}
 {{- if .Values.tls.enabled }}
   {{- $_ := merge $settings (dict "TLS_CERT_FILE" "/members/tls.crt" "TLS_KEY_FILE" "/members/tls.key" "TLS_CA_FILE" "/members/ca.crt") }}

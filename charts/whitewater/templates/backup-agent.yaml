@@ -11,6 +11,7 @@
 - { name: MEMBERS_SECRET_FILE, value: /members/secret }
 - { name: TLS_CA_FILE, value: /members/ca.crt }
 {{ include "common.startFromBackupEnv" . }}
+{{ include "common.standbyEnv" . }}
 {{- end }}
 
 {{- define "whitewater.agentVolumes" -}}

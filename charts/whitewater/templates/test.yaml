@@ -1,8 +1,9 @@
 {{- include "common.init" . }}
-{{- /* Logs in through the Service, and lists an empty prefix, which takes a majority. */}}
+{{- /* Logs in through the Service, and lists an empty prefix, which takes a majority. A standby would refuse that. */}}
+{{- $check := ternary (list "get" "coracle/test" "--prefix" "--keys-only") (list "status") (empty .Values.standby.url) }}
 {{- $endpoint := printf "%s-service:%v" .Installation .Values.httpService.port }}
 {{ include "common.test" (dict "root" . "command" "whitewater" "repository" "whitewater"
-  "args" (list "--endpoint" $endpoint "get" "coracle/test" "--prefix" "--keys-only")
+  "args" (concat (list "--endpoint" $endpoint) $check)
   "env" (include "whitewater.testEnv" .)
   "volumeMounts" "- { name: members, mountPath: /members, readOnly: true }"
   "volumes" (include "whitewater.testVolumes" .)) }}

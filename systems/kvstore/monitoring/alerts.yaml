@@ -216,6 +216,7 @@ groups:
         expr: |
           count by (namespace, installation) (kvstore_is_primary)
             unless max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="kvstore"}) > 0
+            unless on (namespace, installation) coracle_standby_state{system="kvstore"}
         for: 15m
         labels: { severity: warning, installation: *name }
         annotations:
@@ -241,6 +242,7 @@ groups:
               "installation", "$1", "cronjob", "kvstore-backup|(.+)-backup"
             )) > 7200
           ) and on (namespace, installation) kvstore_is_primary
+            unless on (namespace, installation) coracle_standby_state{system="kvstore"}
         for: 3m
         labels: { severity: warning, installation: *name }
         annotations:
@@ -311,6 +313,68 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The last trial restore has failed, or is three hours late."
           action: "coracle backups kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} --verify runs one."
           runbook: docs/guides/monitoring.md#trial-restore-failing
+  - name: kvstore-standby
+    rules:
+      # An idle source confirms every 30 s that nothing was written. If its agent is dead, the lag grows.
+      - alert: KvstoreStandbyBehind
+        expr: |
+          max by (namespace, installation) (coracle_standby_lag_seconds{system="kvstore"}) > 90
+            unless on (namespace, installation) coracle_standby_state{system="kvstore", state="starting"} == 1
+        for: 2m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: A promotion of this standby would lose more than 90 seconds of writes."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} says whether the source's archive has ended, or the standby is slow."
+          runbook: docs/guides/standby.md#the-standby-is-behind
+      - alert: KvstoreStandbyNotFollowing
+        expr: |
+          max by (namespace, installation, state) (coracle_standby_state{system="kvstore", state=~"degraded|stalled|stopped|promoting"}) == 1
+            or min by (namespace, installation, state) (min_over_time(coracle_standby_state{system="kvstore", state="starting"}[2h])) == 1
+              and on (namespace, installation) coracle_standby_state{system="kvstore"} offset 2h
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The standby does not follow its source with all members. Its state is {{ $labels.state }}."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} says what to do. If a promotion was interrupted, repeat its command."
+          runbook: docs/guides/standby.md#the-standby-does-not-follow
+      - alert: KvstoreStandbyAgentDown
+        expr: |
+          group by (namespace, installation) (last_over_time(coracle_standby_state{system="kvstore"}[1d]))
+            and on (namespace, installation) kvstore_is_primary
+            unless on (namespace, installation) coracle_standby_state{system="kvstore"}
+            unless on (namespace, installation) coracle_backup_restorable_timestamp_seconds{system="kvstore"}
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The standby's agent does not report, so nothing feeds its members."
+          action: "kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `kvstore` }}-backup-agent says why."
+          runbook: docs/guides/standby.md#the-standby-does-not-follow
+      - alert: KvstoreStandbyScrubOverdue
+        expr: |
+          time() - min by (namespace, installation) (coracle_standby_scrub_timestamp_seconds{system="kvstore"}) > 6 * 3600
+            unless on (namespace, installation) coracle_standby_state{system="kvstore", state="starting"} == 1
+        for: 1h
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: A copy of the standby has not been checked for six hours."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} --json has each member's last scrub, and the agent's log says why one fails."
+          runbook: docs/guides/standby.md#a-scrub-is-overdue
+      - alert: KvstoreStoreClosed
+        expr: max by (namespace, installation) (coracle_backup_store_closed{system="kvstore"}) > 0
+        for: 1m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: A standby has taken this store's place, so it serves no client."
+          action: "coracle status kvstore -n {{ $labels.namespace }} --release {{ or $labels.installation `kvstore` }} names the successor, and the writes that it lacks."
+          runbook: docs/guides/standby.md#the-store-is-closed
+      - alert: KvstoreParentServing
+        expr: max by (namespace, installation) (coracle_backup_parent_serving{system="kvstore"}) > 0
+        for: 1m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `kvstore` }}: The store that this one has replaced has not closed, and may serve clients."
+          action: "Keep clients away from the old site, and scale its members to 0 if it does not close."
+          runbook: docs/guides/standby.md#the-parent-still-serves
   - name: kvstore-capacity
     interval: 2m
     rules:

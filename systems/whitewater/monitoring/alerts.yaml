@@ -165,6 +165,7 @@ groups:
         expr: |
           count by (namespace, installation) (whitewater_is_leader)
             unless max by (namespace, installation) (coracle_backup_restorable_timestamp_seconds{system="whitewater"}) > 0
+            unless on (namespace, installation) coracle_standby_state{system="whitewater"}
         for: 15m
         labels: { severity: warning, installation: *name }
         annotations:
@@ -235,6 +236,68 @@ groups:
           summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The last trial restore has failed, or is three hours late."
           action: "coracle backups whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} --verify runs one."
           runbook: docs/guides/monitoring.md#trial-restore-failing
+  - name: whitewater-standby
+    rules:
+      # An idle source confirms every 30 s that nothing was written. If its agent is dead, the lag grows.
+      - alert: WhitewaterStandbyBehind
+        expr: |
+          max by (namespace, installation) (coracle_standby_lag_seconds{system="whitewater"}) > 90
+            unless on (namespace, installation) coracle_standby_state{system="whitewater", state="starting"} == 1
+        for: 2m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A promotion of this standby would lose more than 90 seconds of writes."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says whether the source's archive has ended, or the standby is slow."
+          runbook: docs/guides/standby.md#the-standby-is-behind
+      - alert: WhitewaterStandbyNotFollowing
+        expr: |
+          max by (namespace, installation, state) (coracle_standby_state{system="whitewater", state=~"degraded|stalled|stopped|promoting"}) == 1
+            or min by (namespace, installation, state) (min_over_time(coracle_standby_state{system="whitewater", state="starting"}[2h])) == 1
+              and on (namespace, installation) coracle_standby_state{system="whitewater"} offset 2h
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The standby does not follow its source with all members. Its state is {{ $labels.state }}."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} says what to do. If a promotion was interrupted, repeat its command."
+          runbook: docs/guides/standby.md#the-standby-does-not-follow
+      - alert: WhitewaterStandbyAgentDown
+        expr: |
+          group by (namespace, installation) (last_over_time(coracle_standby_state{system="whitewater"}[1d]))
+            and on (namespace, installation) whitewater_is_leader
+            unless on (namespace, installation) coracle_standby_state{system="whitewater"}
+            unless on (namespace, installation) coracle_backup_restorable_timestamp_seconds{system="whitewater"}
+        for: 5m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The standby's agent does not report, so nothing feeds its members."
+          action: "kubectl -n {{ $labels.namespace }} describe pods -l app={{ or $labels.installation `whitewater` }}-backup-agent says why."
+          runbook: docs/guides/standby.md#the-standby-does-not-follow
+      - alert: WhitewaterStandbyScrubOverdue
+        expr: |
+          time() - min by (namespace, installation) (coracle_standby_scrub_timestamp_seconds{system="whitewater"}) > 6 * 3600
+            unless on (namespace, installation) coracle_standby_state{system="whitewater", state="starting"} == 1
+        for: 1h
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A copy of the standby has not been checked for six hours."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} --json has each member's last scrub, and the agent's log says why one fails."
+          runbook: docs/guides/standby.md#a-scrub-is-overdue
+      - alert: WhitewaterStoreClosed
+        expr: max by (namespace, installation) (coracle_backup_store_closed{system="whitewater"}) > 0
+        for: 1m
+        labels: { severity: warning, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: A standby has taken this store's place, so it serves no client."
+          action: "coracle status whitewater -n {{ $labels.namespace }} --release {{ or $labels.installation `whitewater` }} names the successor, and the writes that it lacks."
+          runbook: docs/guides/standby.md#the-store-is-closed
+      - alert: WhitewaterParentServing
+        expr: max by (namespace, installation) (coracle_backup_parent_serving{system="whitewater"}) > 0
+        for: 1m
+        labels: { severity: critical, installation: *name }
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ or $labels.installation `whitewater` }}: The store that this one has replaced has not closed, and may serve clients."
+          action: "Keep clients away from the old site, and scale its members to 0 if it does not close."
+          runbook: docs/guides/standby.md#the-parent-still-serves
   - name: whitewater-capacity
     interval: 2m
     rules:

@@ -63,11 +63,18 @@ const optimizesLater = process.version.startsWith("v20.") && {
   NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, "v8-flags.cjs"))}`,
 };
 
-/** `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. */
-export async function install(settings = "", variables: Readonly<Record<string, string>> = {}): Promise<Installation> {
+/**
+ * `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. Clusters of one
+ * test that run side by side each need another `site`, from 0 to 9.
+ */
+export async function install(
+  settings = "",
+  variables: Readonly<Record<string, string>> = {},
+  site = 0,
+): Promise<Installation> {
   await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs"), "--no-types"]);
   const home = await mkdtemp(join(tmpdir(), "coracle-home-"));
-  await writeFile(join(home, "config.yaml"), `net: ${net}\n${settings}`);
+  await writeFile(join(home, "config.yaml"), `net: ${net + site}\n${settings}`);
   const env = {
     ...process.env,
     ...GO_CLIENT_ENV,

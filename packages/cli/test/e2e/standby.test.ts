@@ -1,0 +1,174 @@
+/** Runs the standby's guide on two clusters, while a client at each site writes whenever it is let in. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { parseRecipients } from "@coracle/backup/archive";
+import { eventually, hasS3Server, poll, type S3Server, startS3Server, until } from "@coracle/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { killTree } from "../../../../bench/harness/processes.ts";
+import { forgetfulDns, type Installation, install } from "./installation.ts";
+import { runPage } from "./page.ts";
+import { SiteClient, STORES, type Write } from "./site-client.ts";
+
+const TIMEOUT_MS = 120_000;
+const SITES = ["east", "west"] as const;
+type Site = (typeof SITES)[number];
+
+let s3: S3Server;
+let bucket: string;
+beforeAll(async () => {
+  if (!hasS3Server) return;
+  s3 = await startS3Server();
+  bucket = await s3.createBucket("standby");
+}, TIMEOUT_MS);
+afterAll(() => s3?.stop());
+
+describe.runIf(hasS3Server).each(["kvstore", "whitewater"] as const)(
+  "a standby of %s",
+  { timeout: 600_000 },
+  (system) => {
+    const sites = {} as Record<Site, Installation>;
+    const clients = {} as Record<Site, SiteClient>;
+    /** The acknowledged writes that a move must keep. */
+    const production = (): Write[] =>
+      SITES.flatMap((site) => clients[site].writes).filter((write) => !rehearsed.has(write));
+    let rehearsed = new Set<Write>();
+    let recipient = "";
+
+    beforeAll(async () => {
+      for (const [at, site] of SITES.entries()) sites[site] = await install(forgetfulDns, s3.env, at);
+    }, TIMEOUT_MS);
+    afterAll(async () => {
+      for (const site of SITES) await clients[site]?.stop();
+      for (const site of SITES) await sites[site]?.remove();
+    }, TIMEOUT_MS);
+
+    const statusOf = async (site: Site) => JSON.parse(await sites[site].ok(`coracle status ${system} --json`));
+    const lostAt = (site: Site, writes = production()) => eventually(() => clients[site].missing(writes));
+
+    function run(section: string, hooks: Pick<Parameters<typeof runPage>[2] & {}, "before" | "after"> = {}) {
+      const atItsSite = (line: string) =>
+        line.replace(
+          /coracle (.*) --context (east|west)/,
+          (_, words, site: Site) => `CORACLE_HOME=${sites[site].home} coracle ${words}`,
+        );
+      const shell = { home: sites.east.home, sh: (line: string, options) => sites.east.sh(atItsSite(line), options) };
+      const url = bucket.replace("?", `/${system}?`);
+      const { members } = STORES[system];
+      const replace = {
+        "of s3://acme-backups/prod": `of '${url}'`,
+        "to s3://acme-backups/prod": `to '${url}'`,
+        "s3://acme-backups/prod": url,
+        "namespace kvstore": `namespace ${STORES[system].namespace}`,
+        kvstore: system,
+        "3/3 pods": `${members}/${members} pods`,
+        "3 of 3": `${members} of ${members}`,
+        age1standby: () => recipient,
+      };
+      return runPage(shell, "docs/guides/standby.md", { section, replace, ...hooks });
+    }
+
+    /** Expects that `site` takes writes and has all earlier ones, and that the other takes none. */
+    async function expectOnlyServing(site: Site): Promise<void> {
+      const other = clients[site === "east" ? "west" : "east"];
+      const before = other.writes.length;
+      await Promise.all([clients[site].more(20), other.moreRefusals(2)]);
+      expect(other.writes).toHaveLength(before);
+      expect(await lostAt(site)).toEqual([]);
+    }
+
+    it("is set up beside a running store, and serves no client", async () => {
+      await run("Set up", {
+        async before(command) {
+          if (!command.includes("# fails")) return;
+          clients.east = await SiteClient.start(system, "east", sites.east);
+          // The page shows the public key that this command makes up.
+          recipient = "...";
+        },
+        async after(command, output) {
+          if (!command.includes("# fails")) return;
+          [recipient] = await parseRecipients(await readFile(join(sites.east.home, "standby.key"), "utf8"), "the key");
+          expect(output).toContain(recipient);
+        },
+      });
+      clients.west = await SiteClient.start(system, "west", sites.west);
+      await run("Watch");
+      await expectOnlyServing("east");
+    });
+
+    it("stays one through a plain up, and refuses what needs a store that serves", async () => {
+      expect(await sites.west.ok(`coracle up ${system}`)).toContain("Standby: following");
+      for (const words of [`backup ${system}`, `restore ${system} --yes`, `drill ${system}`])
+        expect(await sites.west.sh(`coracle ${words}`)).toMatchObject({
+          code: 2,
+          stderr: expect.stringContaining("is a standby"),
+        });
+      const turned = await sites.east.sh(`coracle up ${system} --standby-of '${bucket}' --yes`);
+      expect(turned).toMatchObject({ code: 1, stderr: expect.stringContaining("no promotion has closed it") });
+      const early = await sites.west.sh(`coracle promote ${system} --yes`);
+      expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining("--planned") });
+      await expectOnlyServing("east");
+    });
+
+    it.runIf(system === "kvstore")("has a nightly Job that ends well, without a backup", async () => {
+      await sites.west.ok("kubectl -n kvstore create job nightly --from=cronjob/kvstore-backup");
+      await sites.west.ok("kubectl -n kvstore wait --for=condition=complete job/nightly --timeout=60s");
+      expect(await sites.west.ok("kubectl -n kvstore logs job/nightly")).toContain("No backup was taken");
+    });
+
+    it("leaves production open in a rehearsal", async () => {
+      const [earlier, refusals] = [production(), clients.east.refusals];
+      await run("Rehearse", {
+        async after(command) {
+          if (!command.includes("promote")) return;
+          await Promise.all(SITES.map((site) => clients[site].more(20)));
+          expect(await lostAt("west", earlier)).toEqual([]);
+        },
+      });
+      rehearsed = new Set(clients.west.writes);
+      expect(clients.east.refusals).toBe(refusals);
+      await expectOnlyServing("east");
+    });
+
+    it("loses nothing in a planned move there and back", async () => {
+      await run("Move as planned");
+      await expectOnlyServing("west");
+      await run("The way back", { after: (command) => command.includes("promote") && expectOnlyServing("east") });
+      await expectOnlyServing("east");
+    });
+
+    it("loses only what a killed cluster has not archived, which that one names when it returns and closes", async () => {
+      let archivedAtMs = 0;
+      await run("After a disaster", {
+        async before(command) {
+          if (command.includes("--dry-run")) {
+            const { pid } = JSON.parse(await sites.east.ok("coracle cluster status --json"));
+            const sinceMs = Date.now();
+            const restorableAt = async () => Date.parse((await statusOf("east")).backups.restorableAt);
+            archivedAtMs = await poll(restorableAt, (atMs) => atMs > sinceMs, TIMEOUT_MS);
+            await clients.east.more(1);
+            await killTree(pid);
+          }
+          if (!command.includes("--context east")) return;
+          await clients.west.more(20);
+          const writes = production();
+          const lost = await lostAt("west", writes);
+          expect(lost).toEqual(clients.east.writes.slice(clients.east.writes.length - lost.length));
+          expect(lost.filter(({ acknowledgedAtMs }) => acknowledgedAtMs <= archivedAtMs)).toEqual([]);
+
+          await sites.east.ok("coracle cluster start");
+          const lacks = async () => (await statusOf("east")).succession?.successor?.lacks;
+          await until(async () => (await lacks().catch(() => undefined)) != null, "east to close", TIMEOUT_MS);
+          const lacked = await lostAt("west");
+          const ranges = await lacks();
+          const entries = ranges.reduce((sum, { firstIndex, lastIndex }) => sum + lastIndex - firstIndex + 1, 0);
+          expect(lacked.length).toBeGreaterThan(0);
+          expect(entries).toBeGreaterThanOrEqual(lacked.length);
+          expect(ranges[0].fromMs).toBeLessThanOrEqual(lacked[0].acknowledgedAtMs);
+        },
+      });
+      const before = clients.east.writes.length;
+      await Promise.all([clients.west.more(20), clients.east.moreRefusals(2)]);
+      expect(clients.east.writes).toHaveLength(before);
+    });
+  },
+);
