@@ -39,8 +39,8 @@ function keyOf(number: number) {
 
 export const connectTo = (port: number, host = "127.0.0.1") => Client.open({ host, port, timeoutMs: 3_600_000 });
 
-export async function fill(port: number, keys: number): Promise<void> {
-  await using client = await connectTo(port);
+export async function fill(port: number, keys: number, host?: string): Promise<void> {
+  await using client = await connectTo(port, host);
   for (let first = 0; first < keys; first += KEYS_PER_BATCH) {
     const writes = Array.from({ length: Math.min(KEYS_PER_BATCH, keys - first) }, (_, at) => keyOf(first + at).write);
     for (let set = 0; set < SORTED_SETS; set++)
