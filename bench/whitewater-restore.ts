@@ -14,38 +14,20 @@ import { requestJson, sendRequest } from "../systems/whitewater/dist/cli/client.
 import type { LogEnd } from "../systems/whitewater/dist/http/log-messages.js";
 import { ProcessGroup } from "../systems/whitewater/dist/testing/process-group.js";
 import { defer, tempDir } from "./harness/cleanup.ts";
-import { inParallel, timed } from "./harness/measure.ts";
+import { timed } from "./harness/measure.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, memoryBytes } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, table } from "./harness/report.ts";
-import { bytesField, Caller, putOf } from "./whitewater/load.ts";
+import { fill, keysForQuota } from "./whitewater/fill.ts";
 import { programOf } from "./whitewater/servers.ts";
 
 const options = parseOptions({ "quota-mib": 512, "limit-mib": 2048, bytes: 1024, members: 3, restores: 2 });
 const { "quota-mib": quotaMib, "limit-mib": limitMib, bytes, members, restores } = options;
 const HEAD = ["", "peak RSS MiB", "for each byte", "of the limit", "members' CPU s"];
 const MIB = 2 ** 20;
-const KEY_BYTES = 30;
-/** What the quota counts for a revision, besides its key and its value. */
-const REVISION_BYTES = 64;
 
-const keys = Math.floor((0.99 * quotaMib * MIB) / (KEY_BYTES + bytes + REVISION_BYTES));
+const keys = keysForQuota(quotaMib, bytes);
 const program = programOf(resolve(process.env.BASELINE ?? root));
-
-async function fill(port: number): Promise<void> {
-  const value = Buffer.alloc(bytes, "v");
-  const keysAtOnce = Math.min(128, Math.ceil(30_000 / bytes));
-  let next = 0;
-  const nextPut = () => bytesField(2, bytesField(2, putOf(String(next++).padStart(KEY_BYTES, "k"), value)));
-  await inParallel(8, async () => {
-    const caller = await Caller.open(port, "/etcdserverpb.KV/Txn");
-    defer(() => caller.close());
-    while (next < keys) {
-      const puts = Array.from({ length: Math.min(keysAtOnce, keys - next) }, nextPut);
-      if (!(await caller.ask(Buffer.concat(puts)))) throw new RangeError(`A write was refused at ${next} keys.`);
-    }
-  });
-}
 
 async function holdLog({ endpoints }: ProcessGroup): Promise<void> {
   const target = { endpoints, timeoutMs: 60_000 };
@@ -76,7 +58,7 @@ await benchmark(async () => {
   }
 
   const file = join(tempDir(), "snapshot.db");
-  await measure("filled", () => fill(Number(group.members[0]?.etcdAddress.split(":").at(-1))));
+  await measure("filled", () => fill(group.members[0]?.etcdAddress ?? "", keys, bytes));
   await measure("saved", () => snapshot("save", file));
   for (let round = 1; round <= restores; round++) {
     await holdLog(group);
