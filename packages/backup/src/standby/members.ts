@@ -13,6 +13,7 @@ export class Members implements AsyncDisposable {
   readonly #context: StandbyContext;
   readonly #links = new Map<string, Link>();
   readonly #failures = new Map<string, string>();
+  #peers: readonly InstallPeer[] = [];
   #dialer: Dialer | undefined;
 
   constructor(context: StandbyContext) {
@@ -41,9 +42,13 @@ export class Members implements AsyncDisposable {
     this.survey = survey;
     this.#dialer ??= dial(survey, signal);
     const dialer = this.#dialer;
-    dialer.update(survey);
+    // A busy member may miss a survey. Its link ends by itself if it is gone.
+    const isListed = (id: string) => survey.members.some((each) => each.id === id);
+    const unlisted = isPartial ? this.#peers.filter(({ id }) => this.#links.has(id) && !isListed(id)) : [];
+    this.#peers = [...survey.members, ...unlisted];
+    dialer.update({ ...survey, members: this.#peers });
     for (const { id, shard } of this.links)
-      if (!survey.members.some((each) => each.id === id && each.shard === shard)) this.#links.delete(id);
+      if (!this.#peers.some((each) => each.id === id && each.shard === shard)) this.#links.delete(id);
     await Promise.all(survey.members.filter(({ id }) => !this.#links.has(id)).map((peer) => this.#open(dialer, peer)));
     if (!isPartial && this.missing.length > 0) throw new MemberError(this.missing.join("; "));
     return survey;
