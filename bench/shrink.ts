@@ -17,7 +17,7 @@ import { Copy } from "./mutants/copy.ts";
 import { MUTANTS, SYSTEM_OF } from "./mutants/mutants.ts";
 
 const REDIS = "redis-sentinel";
-const USUAL = [REDIS, "reads-trust-lease", "stream-id-from-own-clock", "forwarded-twice", "leases-end-at-failover"];
+const USUAL = [REDIS, "reads-trust-lease", "multi-reads-yield", "forwarded-twice", "leases-end-at-failover"];
 const OUT = join(root, "bench/out/shrink");
 
 const options = parseOptions({ only: USUAL.join(","), seed: 1, repeat: 5 });

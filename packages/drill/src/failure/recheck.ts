@@ -55,7 +55,9 @@ export function recheck(
     verdict.anomalies.filter((each) => !isAccepted(each, accept)),
   );
   let operations = own.length;
-  for (const { workload: name, key, checkedAtMs } of rounds) {
+  const names = Object.keys(plugin.workloads ?? {});
+  const inReportOrder = rounds.toSorted((a, b) => names.indexOf(a.workload) - names.indexOf(b.workload));
+  for (const { workload: name, key, checkedAtMs } of inReportOrder) {
     if (checkedAtMs === undefined) continue;
     const workload = plugin.workloads?.[name];
     if (!workload) throw new DrillError("bad-plan", `The history has the workload ${name}, and this client has not.`);
