@@ -8,7 +8,7 @@ import { contentOf } from "./folder-content.ts";
 import type { System } from "./systems.ts";
 
 /** How to find the members of a user's own service, and talk to them. */
-export interface ServiceSettings extends Pick<ServiceOptions, "consistentReads" | "allowWipe"> {
+export interface ServiceSettings extends Pick<ServiceOptions, "consistentReads" | "allowWipe" | "allowCompaction"> {
   readonly leader?: Exclude<LeaderRule, { ask: unknown }>;
   /** The members' StatefulSet or Deployment. Default: the only one, or the only one that declares the port. */
   readonly workload?: string;
@@ -72,6 +72,7 @@ const SETTINGS: Readonly<Record<string, readonly [string, (value: unknown) => bo
     'a list of anomalies and commands, such as ["stale-read", "XREADGROUP"]',
     (names) => Array.isArray(names) && names.every(isText),
   ],
+  allowCompaction: ["true or false", (value) => typeof value === "boolean"],
   backup: ["the file of a module", isText],
   role: ["an object with label or command", (role) => isObject(role) && (isText(role.label) || isWords(role.command))],
   details: ["an object with columns", (details) => isObject(details) && isObject(details.columns)],
@@ -90,13 +91,36 @@ export async function folderSettings(folder: string): Promise<Partial<System>> {
   const file = join(folder, "package.json");
   const found = existsSync(file) ? await settingsIn(file) : undefined;
   if (found === undefined) return sourceOf(folder, {});
-  const { leader, workload, port, path, password, consistentReads, allowWipe, allowExits, accept, ...rest } = found;
+  const {
+    leader,
+    workload,
+    port,
+    path,
+    password,
+    consistentReads,
+    allowWipe,
+    allowExits,
+    accept,
+    allowCompaction,
+    ...rest
+  } = found;
   const { drill, backup, chart, release, values, ...others } = rest;
   return {
     ...(await sourceOf(folder, found)),
     ...((drill ?? leader) && { role: { service: true, leader: "leader", otherwise: "" } }),
     ...others,
-    service: { leader, workload, port, path, password, consistentReads, allowWipe, allowExits, accept },
+    service: {
+      leader,
+      workload,
+      port,
+      path,
+      password,
+      consistentReads,
+      allowWipe,
+      allowExits,
+      accept,
+      allowCompaction,
+    },
     ...(drill && { drill: isProtocol(drill) ? drill : resolve(folder, drill) }),
     ...(backup && { backup: resolve(folder, backup) }),
   };

@@ -1,5 +1,6 @@
 /** The known differences that a user has accepted. They are reported, but neither end the drill nor fail it. Pure. */
 import type { Finding, RecordedOperation } from "./anomalies/anomaly.ts";
+import { contradictedCommand } from "./anomalies/second-look.ts";
 import type { DrillWorkload, WorkloadInput } from "./client-workload.ts";
 import { DrillError } from "./errors.ts";
 
@@ -31,5 +32,6 @@ export function isAccepted(
 export const isAcceptedIn = (workload: DrillWorkload, finding: Finding, accept?: readonly string[]): boolean =>
   isAccepted(finding, accept, (operation) => {
     const input = operation.input as WorkloadInput;
-    return [input.op, workload.operations[input.op], workload.describe?.(input).split(" ")[0]];
+    const firstWord = contradictedCommand(operation) ?? workload.describe?.(input).split(" ")[0];
+    return [input.op, workload.operations[input.op], firstWord];
   });

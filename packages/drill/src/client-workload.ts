@@ -19,6 +19,8 @@ export interface Round {
   readonly random: Random;
   /** The `op` of each operation that is not left out. */
   readonly operations: readonly string[];
+  /** The commands whose wrong results the user has accepted. */
+  readonly accepted?: readonly string[] | undefined;
   /** Returns a number that is new in this round. */
   value(): number;
 }
@@ -54,6 +56,8 @@ export interface DrillWorkload<In extends WorkloadInput = WorkloadInput, Out = u
   readonly optional?: readonly string[];
   /** The operations that are not to be sent to this service, each with the reason. */
   readonly leftOut?: Readonly<Record<string, string>>;
+  /** The reason, if the workload must not run at this service. */
+  whyNotRun?(access: Access): string | undefined;
   /** Whether the service keeps its promise only while its clocks are right. The workload then ends at a clock fault. */
   needsClocks?(access: Access): boolean;
   /** Whether its clients always send as often as the others do around a fault. */

@@ -10,11 +10,13 @@ import { DrillError, isDrillError } from "./errors.ts";
 import { ExitWatch } from "./exit-watch.ts";
 import type { AllowedExit } from "./exits.ts";
 import { FaultRun, NO_FAILOVER } from "./fault-run.ts";
+import { isEmbeddedCluster } from "./faults/fault-objects.ts";
 import type { FaultName } from "./faults/faults.ts";
 import type { FaultReport } from "./faults/types.ts";
 import { type DrillHistory, historyOf, RoundLog, withCommands } from "./history.ts";
 import { type LoadOptions, measureRoundTrip, readBack, readBackAtMembers, startLoad } from "./load.ts";
 import { followMembers, type Members } from "./members.ts";
+import { inOneShard } from "./one-shard.ts";
 import { outagesOf } from "./outages.ts";
 import { percentile } from "./percentile.ts";
 import type { Access, DrillPlugin } from "./plugin.ts";
@@ -96,7 +98,7 @@ const prefixOf = (startedAt: string, seed: number): string => `drill:${Date.pars
 
 /** Rejects with DrillError or KubeError if the drill can't be finished. The report lists violated guarantees. */
 export async function runDrill(given: RunDrillOptions | WithSite<RunDrillOptions>): Promise<DrillReport> {
-  const options = "site" in given ? { ...given, context: given.site } : given;
+  const options = await inOneShard("site" in given ? { ...given, context: given.site } : given);
   if (options.faults.includes("heavy") && !options.plugin.heavy)
     throw new DrillError("bad-plan", `There is no fault heavy for ${options.system}: it names no heavy requests.`);
   if (options.faults.includes("reshard") && !options.plugin.shards)
@@ -137,6 +139,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
     };
     await run.begin();
     exitWatch = watchExits(options, members, recorder, run);
+    members.isEmbedded = await isEmbeddedCluster(options.context);
     members.service = await findRoute(options.context, members, options.plugin.port);
     members.roundTripMs = await measureRoundTrip(load);
     const serverVersion = await options.plugin.version?.(members);
@@ -147,7 +150,8 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       roundLog,
       workloads: options.plugin.workloads ?? {},
       chosen,
-      prefix: load.prefix + ((isDefault && options.plugin.shards?.firstShardTag) || ""),
+      prefix:
+        (options.plugin.workloadTag ?? "") + load.prefix + ((isDefault && options.plugin.shards?.firstShardTag) || ""),
       isBursting: running.isBursting,
       access: accessAt(options.context, members, options.plugin.workloadPort),
       seed: options.seed,

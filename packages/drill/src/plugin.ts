@@ -10,6 +10,7 @@ import type { DrillWorkload } from "./client-workload.ts";
 import type { AllowedExit } from "./exits.ts";
 import type { HeavyRequest } from "./heavy.ts";
 import type { Increment } from "./shards/owners.ts";
+import type { WaitLimits } from "./wait.ts";
 
 /** A member of the system, and the address at which its client port can be reached from here. */
 export interface Member {
@@ -46,6 +47,8 @@ export interface Access {
   roundTripMs?: number | undefined;
   /** Set while all calls time out: no time limit is shorter. See `timeLimitMs`. */
   raisedLimitMs?: number | undefined;
+  /** Whether the members run on the embedded cluster. Known once the load begins. */
+  isEmbedded?: boolean | undefined;
   /** Known once the load begins. */
   service?: ServiceRoute | undefined;
   /** Reads a key of a Secret in the system's namespace, as text; undefined if there is none. */
@@ -199,6 +202,16 @@ export interface DrillPlugin<State = unknown, In = unknown, Out = unknown> {
    */
   heavy?(access: Access, leader: Member, prefix: string): HeavyWork | Promise<HeavyWork>;
   readonly shards?: ShardsPlugin;
+  /**
+   * For a system whose shards only its members know. Resolves with the members of one shard, and the plug-in that keeps
+   * all keys there. The drill then leaves the other members alone. Undefined if the system has no shards.
+   */
+  chooseShard?(
+    access: Access,
+    limits: WaitLimits,
+  ): Promise<{ readonly members: readonly string[]; readonly plugin: DrillPlugin<State, In, Out> } | undefined>;
+  /** A hash tag that the workloads' keys begin with. */
+  readonly workloadTag?: string | undefined;
   readonly snapshots?: SnapshotsPlugin;
   /** Asks the leader to make that member lead, for the faults `switchover` and `snapshot`. Rejects if it refuses. */
   handOver?(access: Access, leader: Member, to: string): Promise<unknown>;

@@ -208,6 +208,8 @@ class Runner {
   #whyEnded(): string | undefined {
     if (!this.#options.chosen.includes(this.#name)) return NOT_CHOSEN;
     if (this.failure !== undefined) return "the workload failed";
+    const objection = this.#workload.whyNotRun?.(this.#options.access);
+    if (objection !== undefined) return objection;
     if (this.#isClockWrong()) return CLOCK_FAULT;
     const { optional = [], operations } = this.#workload;
     const needed = [...this.#leftOut].find(([op]) => !optional.includes(op));
@@ -237,7 +239,12 @@ class Runner {
     };
     const operations = Object.keys(this.#workload.operations).filter((op) => !this.#leftOut.has(op));
     let values = 0;
-    const plan = this.#workload.plan({ random: this.#random, operations, value: () => ++values });
+    const plan = this.#workload.plan({
+      random: this.#random,
+      operations,
+      accepted: this.#options.accept,
+      value: () => ++values,
+    });
     this.#round = round;
     const timer = setTimeout(() => round.end.abort(), this.#workload.roundMs ?? ROUND_MS);
     await Promise.all(plan.clients.map((script, n) => this.#runClient(round, script, n)));

@@ -9,15 +9,22 @@ it("quotes what redis-cli would split or misread", () => {
 });
 
 it.each([
-  ["KV/Range", { 1: "a", 2: "{b}", 3: 2, 4: 0, 5: 2 }, "etcdctl get a '{b}' --limit=2 --order=DESCEND"],
-  ["KV/Put", { 1: "a", 4: 1 }, "etcdctl put a '' --prev-kv"],
-  ["KV/Put", { 1: "a", 2: "", 3: 255n, 5: 1 }, "etcdctl put a --lease=ff --ignore-value"],
-  ["Watch/Watch", { 1: { 1: "a", 2: "b", 3: 7 } }, "etcdctl watch a b --rev=7"],
-  ["v3lockpb.Lock/Lock", { 1: "a", 2: 9n }, 'etcdctl lock a # field 2 of v3lockpb.Lock/Lock is "9"'],
+  [
+    "KV/Range",
+    { key: "a", rangeEnd: "{b}", limit: 2, revision: 0, sortOrder: "descending" },
+    "etcdctl get a '{b}' --limit=2 --order=DESCEND",
+  ],
+  ["KV/Put", { key: "a", prevKv: true, lease: "0" }, "etcdctl put a '' --prev-kv"],
+  ["KV/Put", { key: "a", value: "", lease: "255", ignoreValue: true }, "etcdctl put a --lease=ff --ignore-value"],
+  ["Watch/Watch", { createRequest: { key: "a", rangeEnd: "b", startRevision: 7 } }, "etcdctl watch a b --rev=7"],
+  ["v3lockpb.Lock/Lock", { name: "a", lease: "9" }, 'etcdctl lock a # lease of v3lockpb.Lock/Lock is "9"'],
   ["Maintenance/Status", {}, "# Maintenance/Status {}"],
   [
     "KV/Txn",
-    { 1: [{ 2: 2, 3: "a", 6: 4 }], 2: [{ 1: { 1: "a" } }, { 2: { 1: "a", 2: "1 2" } }] },
+    {
+      compare: [{ target: "MOD", result: "equal", key: "a", modRevision: 4 }],
+      success: [{ range: { key: "a" } }, { put: { key: "a", value: "1 2" } }],
+    },
     String.raw`printf '%s\n' 'mod("a") = "4"' '' 'get a' 'put a "1 2"' '' '' | etcdctl txn`,
   ],
 ])("writes %s for etcdctl", (method, request, text) => {

@@ -133,11 +133,12 @@ function watches(has, random: Random) {
   const [log, values] = [[], new Map()];
   let revision = 0;
   return ({ op, changes, from, prefix = "" }) => {
-    if (op === "watch") {
+    if (from !== undefined) {
       const first = from + Number(has("skips on resuming", 0.5)) - Number(has("repeats on resuming", 0.5));
       const last = revision - random.int(3);
       const events = log.filter(([at, name]) => at >= first && at <= last && name.startsWith(prefix));
-      return { events: has("reorders") ? events.reverse() : events };
+      const progress = op === "progress" ? [[last, has("reports progress early") ? 0 : events.length]] : [];
+      return { events: has("reorders") ? events.reverse() : events, progress };
     }
     if (op === "delete" && !values.get(changes[0][0])) return { events: [] };
     for (let times = has("applies twice") ? 2 : 1; times > 0; times--) {
@@ -221,6 +222,7 @@ describe.each([
       "skips on resuming": "missed-event",
       "repeats on resuming": "duplicate-event",
       reorders: "reordered-events",
+      "reports progress early": "missed-event",
       "applies twice": "invented-event",
     },
   ],

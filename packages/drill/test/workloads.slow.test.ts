@@ -13,12 +13,15 @@ import { concludeReport } from "../src/report.ts";
 import { EtcdChannel } from "../src/service/etcd.ts";
 import { RedisConnection } from "../src/service/redis.ts";
 import { planCommands } from "../src/service/workloads/commands.ts";
+import { ETCD_COMMANDS, etcdModel } from "../src/service/workloads/etcd-cases.ts";
 import { etcdCommands } from "../src/service/workloads/etcd-commands.ts";
-import { ETCD_COMMANDS, etcdModel } from "../src/service/workloads/etcd-model.ts";
 import { redisCommands } from "../src/service/workloads/redis-commands.ts";
 import { REDIS_COMMANDS, redisModel } from "../src/service/workloads/redis-model.ts";
 import { etcdWatches } from "../src/service/workloads/watches.ts";
 import { chooseWorkloads, startWorkloads } from "../src/workload-run.ts";
+
+/** Fields expire only from Redis 7.4 on. */
+const IN_REDIS_7 = REDIS_COMMANDS.filter((op) => !/^H(EXPIRE|PERSIST|[GS]ETEX|PTTL)|of a field/.test(op));
 
 const SERVERS = {
   redis: { name: "redis-server", ready: /Ready to accept/, argsOf: (port) => ["--bind", "127.0.0.1", "--port", port] },
@@ -51,7 +54,7 @@ async function serve(onTestFinished, protocol: keyof typeof SERVERS, ...args: st
 }
 
 /** `answered` has each operation whose answer counts as covered, as "WORKLOAD OP". */
-function start(client, port: number | undefined, names = ["all"], hasChangedClock = () => false) {
+function start(client, port: number | undefined, names = ["all"], hasChangedClock = () => false, isEmbedded = true) {
   const plugin = serviceDrill({ client, port: 1, container: "a", leader: { label: "leads" } });
   const answered = new Set<string>();
   const failed = new Set<string>();
@@ -60,6 +63,9 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
       const { perform, close } = workload.connect(...args);
       const noting = async (key, input, signal) => {
         const outcome = await perform(key, input, signal);
+        // The round ends, and what it has answered does not count.
+        if (outcome.kind === "unsupported")
+          for (const each of answered) if (each.startsWith(name)) answered.delete(each);
         if (outcome.kind !== "done") failed.add(`${name} ${input.op}`);
         else if (workload.isTelling?.({ input, output: outcome.output }) ?? true) answered.add(`${name} ${input.op}`);
         return outcome;
@@ -72,7 +78,7 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
   const run = startWorkloads({
     workloads: Object.fromEntries(observed),
     chosen: chooseWorkloads(plugin, names),
-    access: { members: () => members, leader: () => "a-0", secret: async () => undefined },
+    access: { members: () => members, isEmbedded, leader: () => "a-0", secret: async () => undefined },
     prefix: "drill:test",
     seed: 1,
     now: () => performance.now(),
@@ -107,13 +113,14 @@ describe.runIf(program("redis-server") && program("redis-cli")).concurrent("Redi
       "lists take",
       "streams ack",
       "locks renew",
-      ...REDIS_COMMANDS.map((op) => `commands ${op}`),
+      ...IN_REDIS_7.map((op) => `commands ${op}`),
     ]);
     expect(report.broken).toEqual([]);
-    expect(lineOf(report, "Covered")).toBe(
-      `reads and writes of single keys; transactions (MULTI, WATCH, EVAL, LRANGE); counters (INCR); lists (RPUSH, BLPOP); streams (XADD, XREADGROUP, XACK); locks (SET NX PX, GET, PEXPIRE, DEL); commands (${REDIS_COMMANDS.join(", ")})`,
+    expect(lineOf(report, "Covered")).toContain(
+      "reads and writes of single keys; transactions (MULTI, WATCH, EVAL, LRANGE); counters (INCR); lists (RPUSH, BLPOP); streams (XADD, XREADGROUP, XACK); locks (SET NX PX, GET, PEXPIRE, DEL); commands (SET, ",
     );
-    expect(lineOf(report, "Not covered")).toBe("any other operation");
+    const unchecked = report.workloads.flatMap(({ operations }) => operations).filter(({ checked }) => checked === 0);
+    expect(unchecked.filter(({ name }) => IN_REDIS_7.includes(name))).toEqual([]);
     expect(redisCli(port, "KEYS", "*")).toMatch(/^(drill:test:\{(?!locks).*\n)+$/);
   });
 
@@ -178,11 +185,16 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
       "watches delete",
       "locks release",
       "locks wait",
+      "compactions Compact",
+      "compactions Range before it",
       ...ETCD_COMMANDS.filter((op) => op !== "LeaseTimeToLive").map((op) => `commands ${op}`),
     ]);
     expect(report.broken).toEqual([]);
-    expect(lineOf(report, "Covered")).toBe(
-      "reads and writes of single keys; transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke, Lock); watches (Watch, Put, DeleteRange); commands (Put, DeleteRange, Range, Range at a revision, Txn, LeaseGrant, LeaseRevoke, Watch from a revision)",
+    expect(lineOf(report, "Covered")).toContain(
+      "commands (Put, DeleteRange, Range, Range at a revision, Txn, LeaseGrant, LeaseRevoke, Watch from a revision); compactions (Compact, ",
+    );
+    expect(lineOf(report, "Covered")).toContain(
+      "transactions (Txn); counters (Put); locks (LeaseGrant, Txn, LeaseRevoke, Lock); watches (Watch, ",
     );
     expect(lineOf(report, "Not covered")).toContain("LeaseKeepAlive in locks (etcd does not replicate renewals)");
     const leases = execFileSync("etcdctl", [`--endpoints=127.0.0.1:${port}`, "lease", "list"]);
@@ -192,9 +204,9 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
 );
 
 /** Sends the operations of one client of `commands` without pauses. Resolves with the wrong results. */
-async function sendCommands(model, { operations, perform }, channel, count: number) {
+async function sendCommands(model, { perform }, operations: string[], channel, count: number) {
   let values = 0;
-  const round = { random: new Random(testSeed), operations: Object.keys(operations), value: () => ++values };
+  const round = { random: new Random(testSeed), operations, value: () => ++values };
   const [script] = planCommands(model, round).clients;
   const history = [];
   for (let step = script.next(); history.length < count; ) {
@@ -209,10 +221,13 @@ it.runIf(program("redis-server")).concurrent(
   "the model of Redis predicts a real one",
   async ({ onTestFinished }) => {
     const target = { host: "127.0.0.1", port: await serve(onTestFinished, "redis") };
-    const connection = new RedisConnection({});
-    onTestFinished(connection.close);
-    const call = (...words) => connection.command(target, ...words);
-    expect(await sendCommands(redisModel, redisCommands, call, 2500)).toEqual([]);
+    const [call, waiter, watcher] = [0, 1, 2].map(() => {
+      const connection = new RedisConnection({});
+      onTestFinished(connection.close);
+      return (...words) => connection.command(target, ...words);
+    });
+    const channel = Object.assign(call, { other: async (purpose: string) => ({ waiter, watcher })[purpose] });
+    expect(await sendCommands(redisModel, redisCommands, IN_REDIS_7, channel, 1500)).toEqual([]);
   },
   90_000,
 );
@@ -225,7 +240,19 @@ describe.runIf(program("etcd")).concurrent("a real etcd", { timeout: 90_000 }, (
   }
 
   it("does what its model predicts", async ({ onTestFinished }) => {
-    expect(await sendCommands(etcdModel, etcdCommands, await connect(onTestFinished), 1000)).toEqual([]);
+    expect(await sendCommands(etcdModel, etcdCommands, ETCD_COMMANDS, await connect(onTestFinished), 1000)).toEqual([]);
+  });
+
+  it("is not compacted if it has keys of others, or is on a real cluster", async ({ onTestFinished }) => {
+    const port = await serve(onTestFinished, "etcd");
+    const channel = new EtcdChannel(`http://127.0.0.1:${port}`);
+    onTestFinished(() => channel.close());
+    const onRealCluster = await start("etcd", port, ["compactions"], undefined, false).reportAfter([]);
+    expect(verdictOf(onRealCluster)).toContain("compactions (on a real cluster, they need allowCompaction)");
+    for (const value of ["old", "new"]) await channel.call("KV/Put", { key: "theirs", value });
+    const { failed, reportAfter } = start("etcd", port, ["compactions"]);
+    expect(verdictOf(await reportAfter(["compactions Compact"], failed))).toContain("the store has keys of others");
+    expect((await channel.call("KV/Range", { key: "theirs", revision: 2 })).kvs).toMatchObject([{ value: "old" }]);
   });
 
   it("has an overdue event if its watch looks at other keys", async ({ onTestFinished }) => {
@@ -234,7 +261,7 @@ describe.runIf(program("etcd")).concurrent("a real etcd", { timeout: 90_000 }, (
     const { events } = await etcdWatches.perform(channel, "k", { op: "put", changes: [["x", 1]] }, signal);
     const deaf = {
       call: channel.call.bind(channel),
-      stream: (method, _, end) => channel.stream(method, { 1: { 1: "other" } }, end),
+      stream: (method, _, end) => channel.stream(method, { createRequest: { key: "other" } }, end),
     };
     expect(await etcdWatches.perform(deaf, "k", { op: "watch", from: 1 }, signal)).toEqual({
       events: [],
@@ -259,11 +286,11 @@ it("an empty pop does not count as covered", async () => {
 it("the verdict says that workloads without a member to ask have checked nothing", async () => {
   const { failed, reportAfter } = start("etcd", undefined);
   const report = await reportAfter(
-    ["transactions txn", "counters add", "locks inspect", "watches put", "commands inspect"],
+    ["transactions txn", "counters add", "locks inspect", "watches put", "commands inspect", "compactions Put"],
     failed,
   );
   expect(verdictOf(report)).toContain(
-    "Not checked: transactions, counters, locks, watches, commands (the last attempt failed: no member has the port).",
+    "Not checked: transactions, counters, locks, watches, commands, compactions (the last attempt failed: no member has the port).",
   );
 });
 

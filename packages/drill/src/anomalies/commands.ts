@@ -9,8 +9,12 @@ import { podOf } from "./words.ts";
 /** In a prediction, this stands for what only the service can know, such as a new revision. */
 export const ANY = "*";
 
+/** In a prediction, this stands for any of the replies. */
+export const oneOf = (...replies: readonly unknown[]) => ({ oneOf: replies });
+
 export interface CommandInput<Request = unknown> {
   readonly op: string;
+  readonly isImmediate?: boolean;
   /** The number of the set of keys. */
   readonly set: number;
   readonly request: Request;
@@ -20,6 +24,8 @@ export interface CommandInput<Request = unknown> {
 
 export interface CommandOutput {
   readonly reply: unknown;
+  /** Set if the reply shows nothing, since what was asked for is rightly gone. */
+  readonly isMoot?: boolean;
   /** What the service has chosen, and later replies must agree with. */
   readonly revision?: number;
   readonly lease?: string;
@@ -33,6 +39,7 @@ const MAX_REPLY_LENGTH = 400;
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;
 
 function matches(expected: unknown, found: unknown): boolean {
+  if (isObject(expected) && Array.isArray(expected.oneOf)) return expected.oneOf.some((each) => matches(each, found));
   if (!isObject(expected) || !isObject(found)) return expected === ANY || expected === found;
   return Object.keys({ ...expected, ...found }).every((name) => matches(expected[name], found[name]));
 }
@@ -52,7 +59,10 @@ export const commandText = ({ request }: CommandInput): string =>
 /** Reports only the first wrong result of each set, since the model is wrong from then on. */
 export function checkCommands(history: readonly Operation[]): Finding[] {
   const wrong = history.filter(
-    (each) => isAnswered(each) && !each.input.expected.some((reply) => matches(reply, each.output?.reply)),
+    (each) =>
+      isAnswered(each) &&
+      !each.output?.isMoot &&
+      !each.input.expected.some((reply) => matches(reply, each.output?.reply)),
   );
   const firstOfSet = new Map(wrong.toReversed().map((each) => [each.input.set, each]));
   return [...firstOfSet].map(([set, operation]) => {

@@ -19,6 +19,8 @@ export type QueueInput = { readonly queue: number } & (
 export interface QueueOutput {
   /** What was taken, or remains. */
   readonly items?: readonly number[];
+  /** Of a stream's entries, those that XPENDING lists. It is only evidence. */
+  readonly pending?: readonly number[];
   /** A stream's name for the item that was taken. */
   readonly id?: string;
 }

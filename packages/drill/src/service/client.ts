@@ -48,6 +48,8 @@ export interface Connection extends ServiceClient {
 export interface ProtocolSettings {
   /** For `http`: where a key's value is. `{key}` stands for the key. Default: `/{key}`. */
   readonly path?: string | undefined;
+  /** For `redis`: a hash tag that is put before each key. */
+  readonly keyTag?: string | undefined;
   /** For `redis`: the Secret with the password, and its key. */
   readonly password?: { readonly secret: string; readonly key: string } | undefined;
 }

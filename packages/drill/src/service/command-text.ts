@@ -1,6 +1,6 @@
 /** Requests as one would type them: at redis-cli's prompt, or with etcdctl or curl in a shell. Pure. */
 import { quoted } from "@coracle/base/quote";
-import type { Fields } from "./protobuf.ts";
+import { type Method, NO_LEASE, type TxnRequest } from "./etcd-messages.ts";
 
 const ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t", '"': '\\"', "\\": "\\\\" };
 
@@ -13,111 +13,102 @@ const wordText = (word: string): string => (/^[!#-&(-[\]-~]+$/.test(word) ? word
 
 export const redisText = (words: readonly string[]): string => words.map(wordText).join(" ");
 
-type Field = Fields[number] | undefined;
 /** What a field adds to the command. Protocol Buffers take 0 for an absent field, so that is not asked. */
-type Words = (value: Field) => string | readonly string[];
+type Words = (value: unknown) => string | readonly string[];
 
-const hex: Words = (lease) => BigInt(lease as bigint).toString(16);
-const flag = (name: string) => (value: Field) => `--${name}=${value}`;
-const SORT_TARGETS = ["KEY", "VERSION", "CREATE", "MODIFY", "VALUE"];
+const hex: Words = (lease) => BigInt(String(lease)).toString(16);
+const flag = (name: string) => (value: unknown) => `--${name}=${value}`;
+const SORT_TARGETS: Readonly<Record<string, string>> = { createRevision: "CREATE", modRevision: "MODIFY" };
 /** The end of a range, where a zero byte stands for no end. */
 const rangeEnd: Words = (end) => (end === "\0" ? "--from-key" : String(end));
+const prevKv: Words = () => "--prev-kv";
 
-/** By the methods and field numbers of `rpc.proto`. */
-const COMMANDS: Readonly<Record<string, { readonly name: string; readonly [field: number]: Words }>> = {
-  "KV/Range": {
-    name: "get",
-    1: String,
-    2: rangeEnd,
-    3: flag("limit"),
-    4: flag("rev"),
-    5: (order) => `--order=${order === 1 ? "ASCEND" : "DESCEND"}`,
-    6: (target) => `--sort-by=${SORT_TARGETS[Number(target)]}`,
-    7: () => "--consistency=s",
-    8: () => "--keys-only",
-    9: () => ["--count-only", "--write-out=fields"],
-    10: flag("min-mod-rev"),
-    11: flag("max-mod-rev"),
-    12: flag("min-create-rev"),
-    13: flag("max-create-rev"),
-  },
-  "KV/Put": {
-    name: "put",
-    1: String,
-    2: String,
-    3: (lease) => `--lease=${hex(lease)}`,
-    4: () => "--prev-kv",
-    5: () => "--ignore-value",
-    6: () => "--ignore-lease",
-  },
-  "KV/DeleteRange": { name: "del", 1: String, 2: rangeEnd, 3: () => "--prev-kv" },
-  "KV/Compact": { name: "compaction", 1: String, 2: () => "--physical" },
-  "Watch/Watch": {
-    name: "watch",
-    1: String,
-    2: String,
-    3: flag("rev"),
-    4: () => "--progress-notify",
-    6: () => "--prev-kv",
-  },
-  "Lease/LeaseGrant": { name: "lease grant", 1: String },
-  "Lease/LeaseRevoke": { name: "lease revoke", 1: hex },
-  "Lease/LeaseKeepAlive": { name: "lease keep-alive --once", 1: hex },
-  "Lease/LeaseTimeToLive": { name: "lease timetolive", 1: hex, 2: () => "--keys" },
-  "v3lockpb.Lock/Lock": { name: "lock", 1: String },
+/** Each method's command, and its fields in the order of their words. */
+const COMMANDS: Partial<Record<Method, readonly [name: string, fields: Readonly<Record<string, Words>>]>> = {
+  "KV/Range": [
+    "get",
+    {
+      key: String,
+      rangeEnd,
+      limit: flag("limit"),
+      revision: flag("rev"),
+      sortOrder: (order) => `--order=${order === "ascending" ? "ASCEND" : "DESCEND"}`,
+      sortTarget: (target) => `--sort-by=${SORT_TARGETS[String(target)] ?? String(target).toUpperCase()}`,
+      serializable: () => "--consistency=s",
+      keysOnly: () => "--keys-only",
+      countOnly: () => ["--count-only", "--write-out=fields"],
+      minModRevision: flag("min-mod-rev"),
+      maxModRevision: flag("max-mod-rev"),
+      minCreateRevision: flag("min-create-rev"),
+      maxCreateRevision: flag("max-create-rev"),
+    },
+  ],
+  "KV/Put": [
+    "put",
+    {
+      key: String,
+      value: String,
+      lease: (lease) => (lease === NO_LEASE ? [] : `--lease=${hex(lease)}`),
+      prevKv,
+      ignoreValue: () => "--ignore-value",
+      ignoreLease: () => "--ignore-lease",
+    },
+  ],
+  "KV/DeleteRange": ["del", { key: String, rangeEnd, prevKv }],
+  "KV/Compact": ["compaction", { revision: String, physical: () => "--physical" }],
+  "Maintenance/Defragment": ["defrag", {}],
+  "Watch/Watch": ["watch", { key: String, rangeEnd: String, startRevision: flag("rev"), prevKv }],
+  "Lease/LeaseGrant": ["lease grant", { ttl: String }],
+  "Lease/LeaseRevoke": ["lease revoke", { id: hex }],
+  "Lease/LeaseKeepAlive": ["lease keep-alive --once", { id: hex }],
+  "Lease/LeaseTimeToLive": ["lease timetolive", { id: hex, keys: () => "--keys" }],
+  "v3lockpb.Lock/Lock": ["lock", { name: String }],
 };
 
-const jsonOf = (value: unknown): string =>
-  JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? String(each) : each));
-
 /** `rest` collects what etcdctl has no words for. */
-function wordsOf(method: string, request: Fields, rest: string[]): string[] {
-  const command = COMMANDS[method];
-  const given = Object.entries(request).filter(([, value]) => value);
+function wordsOf(method: Method, request: object, rest: string[]): string[] {
+  const [name, fields = {}] = COMMANDS[method] ?? [];
+  const given = new Map(Object.entries(request).filter(([, value]) => value));
   // Without a value, `put` would wait for one on its standard input.
-  if (method === "KV/Put" && !request[2] && !request[5]) given.splice(1, 0, ["2", ""]);
-  const words = given.flatMap(([field, value]) => {
-    const toWords = command?.[Number(field)];
-    if (!toWords) rest.push(`field ${field} of ${method} is ${jsonOf(value)}`);
-    return toWords?.(value) ?? [];
-  });
-  return [...(command?.name.split(" ") ?? []), ...words];
+  if (method === "KV/Put" && !given.has("value") && !given.has("ignoreValue")) given.set("value", "");
+  for (const [field, value] of given)
+    if (!fields[field]) rest.push(`${field} of ${method} is ${JSON.stringify(value)}`);
+  const words = Object.entries(fields).flatMap(([field, toWords]) =>
+    given.has(field) ? toWords(given.get(field)) : [],
+  );
+  return [...(name?.split(" ") ?? []), ...words];
 }
 
-const listOf = (field: Field): readonly Fields[] => [field ?? []].flat() as Fields[];
-const RELATIONS = ["=", ">", "<", "!="];
-/** A Compare has their operands in the fields 4 to 8. */
-const TARGETS = ["version", "create", "mod", "value", "lease"];
-const REQUESTS = ["KV/Range", "KV/Put", "KV/DeleteRange", "KV/Txn"];
+const RELATIONS = { equal: "=", greater: ">", less: "<", notEqual: "!=" };
+const METHODS: Readonly<Record<string, Method>> = { range: "KV/Range", put: "KV/Put", deleteRange: "KV/DeleteRange" };
 
 /** The comparisons, the requests on success, and those on failure, each ended by an empty line. */
-function txnLines(txn: Fields, rest: string[]): string[] {
-  const comparisons = listOf(txn[1]).map((compare) => {
-    const target = Number(compare[2] ?? 0);
-    if (compare[64]) rest.push(`the comparison of ${compare[3]} reaches up to ${compare[64]}`);
-    const operand = compare[4 + target] ?? (TARGETS[target] === "value" ? "" : 0);
-    return `${TARGETS[target]}(${inQuotes(String(compare[3]))}) ${RELATIONS[Number(compare[1] ?? 0)]} ${inQuotes(String(operand))}`;
+function txnLines({ compare, success, failure }: TxnRequest, rest: string[]): string[] {
+  const comparisons = compare.map(({ key, rangeEnd: end, target, result, ...operand }) => {
+    if (end) rest.push(`the comparison of ${key} reaches up to ${end}`);
+    return `${target.toLowerCase()}(${inQuotes(key)}) ${RELATIONS[result]} ${inQuotes(String(Object.values(operand)[0]))}`;
   });
-  const branch = (field: Field): string[] =>
-    listOf(field)
+  const branch = (requests: TxnRequest["failure"] = []): string[] =>
+    requests
       .flatMap((request) => Object.entries(request))
-      .map(([kind, request]) => redisText(wordsOf(REQUESTS[Number(kind) - 1] ?? kind, request as Fields, rest)))
+      .map(([kind, request]) => redisText(wordsOf(METHODS[kind] ?? "KV/Txn", request, rest)))
       .filter(Boolean);
-  return [...comparisons, "", ...branch(txn[2]), "", ...branch(txn[3]), ""];
+  return [...comparisons, "", ...branch(success), "", ...branch(failure), ""];
 }
 
 const shellWord = (word: string): string => (/^[ -~]*$/.test(word) ? quoted(word) : `$'${dollarText(word)}'`);
 const dollarText = (word: string): string => word.replaceAll(/['\\]|[^ -~]/gu, escaped);
 
 /** What etcdctl can't send follows as a comment. */
-export function etcdctlText(method: string, request: Fields): string {
-  if (method !== "KV/Txn" && !COMMANDS[method]) return `# ${method} ${jsonOf(request)}`;
+export function etcdctlText(method: Method, request: object): string {
+  if (method !== "KV/Txn" && !COMMANDS[method]) return `# ${method} ${JSON.stringify(request)}`;
   const rest: string[] = [];
-  // A WatchRequest has the request to create a watch in its first field.
-  const fields = method === "Watch/Watch" ? (listOf(request[1])[0] ?? {}) : request;
+  const fields = "createRequest" in request ? (request.createRequest as object) : request;
   const line =
     method === "KV/Txn"
-      ? `printf '%s\\n' ${txnLines(fields, rest).map(shellWord).join(" ")} | etcdctl txn`
+      ? `printf '%s\\n' ${txnLines(fields as TxnRequest, rest)
+          .map(shellWord)
+          .join(" ")} | etcdctl txn`
       : `etcdctl ${wordsOf(method, fields, rest).map(shellWord).join(" ")}`;
   return rest.length === 0 ? line : `${line} # ${rest.join("; ")}`;
 }

@@ -1,11 +1,11 @@
-/** A minimal etcd client over gRPC. Field numbers are from `rpc.proto` and `kv.proto`. */
+/** A minimal etcd client over gRPC. */
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import querystring from "node:querystring";
 import type { ConnectionOptions } from "node:tls";
 import { DrillError } from "../errors.ts";
 import type { Connection, Protocol, ServiceTarget } from "./client.ts";
 import { etcdctlText } from "./command-text.ts";
-import { encode, type Fields, fieldOf, textOf } from "./protobuf.ts";
+import { decodeResponse, encodeRequest, type Method, type Request, type Response } from "./etcd-messages.ts";
 
 /** gRPC puts a flag and the length before each message. */
 const PREFIX_BYTES = 5;
@@ -18,7 +18,7 @@ export class EtcdChannel {
   /** From `Auth/Authenticate`. */
   token: string | undefined;
   /** Is told of each request. */
-  onRequest: ((method: string, request: Fields) => void) | undefined;
+  onRequest: ((method: Method, request: object) => void) | undefined;
   readonly #session: ClientHttp2Session;
 
   constructor(url: string, tls?: ConnectionOptions) {
@@ -26,32 +26,41 @@ export class EtcdChannel {
     this.#session = connect(url, tls).on("error", () => {});
   }
 
-  /** `method` is such as `KV/Range`, or with its package `v3lockpb.Lock/Lock`. */
-  async call(method: string, request: Fields = {}): Promise<Buffer> {
-    let reply: Buffer = Buffer.alloc(0);
+  async call<M extends Method>(method: M, request: Request<M>): Promise<Response<M>> {
+    let reply: Response<M> | undefined;
     for await (const message of this.stream(method, request)) reply = message;
+    if (!reply) throw new DrillError("bad-plan", `${method} has ended without a reply`);
     return reply;
   }
 
-  /** Sends one request, and yields the replies. With `signal`, the call stays open until that aborts, or it is left. */
-  async *stream(method: string, request: Fields, signal?: AbortSignal): AsyncGenerator<Buffer> {
+  /**
+   * Sends a request, and yields the replies. With `signal`, the call stays open until that aborts, or it is left.
+   * `onOpen` gets the function that sends further requests. What it sends at once arrives together with the first.
+   */
+  async *stream<M extends Method>(
+    method: M,
+    request: Request<M>,
+    signal?: AbortSignal,
+    onOpen?: (send: (request: Request<M>) => void) => void,
+  ): AsyncGenerator<Response<M>> {
     this.onRequest?.(method, request);
-    const message = encode(request);
-    const prefix = Buffer.alloc(PREFIX_BYTES);
-    prefix.writeUInt32BE(message.length, 1);
     const path = method.includes(".") ? `/${method}` : `/etcdserverpb.${method}`;
     const head = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
     const token = this.token && { token: this.token };
     const stream = this.#session.request({ ...head, te: "trailers", ...token }, signal && { signal });
     const headers: IncomingHttpHeaders = {};
     for (const event of ["response", "trailers"]) stream.on(event, (more) => Object.assign(headers, more));
-    stream.on("error", () => {}).write(Buffer.concat([prefix, message]));
+    const send = (each: Request<M>): void => void stream.write(frameOf(encodeRequest(method, each)));
+    stream.on("error", () => {}).cork();
+    send(request);
+    onOpen?.(send);
+    stream.uncork();
     if (!signal) stream.end();
     let rest = Buffer.alloc(0);
     for await (const chunk of stream) {
       rest = Buffer.concat([rest, chunk]);
       for (let end = endOf(rest); end <= rest.length; end = endOf(rest)) {
-        yield rest.subarray(PREFIX_BYTES, end);
+        yield decodeResponse(method, rest.subarray(PREFIX_BYTES, end));
         rest = rest.subarray(end);
       }
       if (rest.length > MAX_REPLY_BYTES)
@@ -68,35 +77,37 @@ export class EtcdChannel {
   }
 }
 
+function frameOf(message: Uint8Array): Buffer {
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  prefix.writeUInt32BE(message.length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
 /** Where the first message ends. */
 const endOf = (bytes: Buffer): number =>
   bytes.length < PREFIX_BYTES ? Infinity : PREFIX_BYTES + bytes.readUInt32BE(1);
 
 export async function isEtcdLeader(channel: EtcdChannel): Promise<boolean> {
-  const status = await channel.call("Maintenance/Status");
-  // StatusResponse.header (1) has member_id (2); StatusResponse.leader is field 4.
-  const [memberId, leaderId] = [fieldOf(status, 1, 2), fieldOf(status, 4)];
-  return memberId !== undefined && leaderId !== undefined && memberId.equals(leaderId);
+  const { header, leader } = await channel.call("Maintenance/Status", {});
+  return leader !== "0" && header?.memberId === leader;
 }
 
 class EtcdConnection implements Connection {
   #channel: EtcdChannel | undefined;
 
   async read(target: ServiceTarget, key: string): Promise<string | null> {
-    // RangeResponse.kvs is field 2, and KeyValue.value field 5.
-    const pair = fieldOf(await this.#to(target).call("KV/Range", { 1: key }), 2);
-    return pair ? textOf(pair, 5) : null;
+    const { kvs } = await this.#to(target).call("KV/Range", { key });
+    return kvs[0]?.value ?? null;
   }
 
-  write = (target: ServiceTarget, key: string, value: string) => this.#to(target).call("KV/Put", { 1: key, 2: value });
+  write = (target: ServiceTarget, key: string, value: string) => this.#to(target).call("KV/Put", { key, value });
 
   isLeader = (target: ServiceTarget) => isEtcdLeader(this.#to(target));
 
   /** A read waits until the member has applied all that is committed. */
   isInSync = (target: ServiceTarget) => this.read(target, "drill:probe").then(() => true);
 
-  /** StatusResponse.version is field 2. */
-  version = async (target: ServiceTarget) => `etcd ${textOf(await this.#to(target).call("Maintenance/Status"), 2)}`;
+  version = async (target: ServiceTarget) => `etcd ${(await this.#to(target).call("Maintenance/Status", {})).version}`;
 
   close = () => this.#channel?.close();
 
@@ -110,5 +121,5 @@ export const etcd: Protocol = {
   port: 2379,
   isServedByAll: true,
   open: () => new EtcdConnection(),
-  commandOf: (key, value) => etcdctlText(value === undefined ? "KV/Range" : "KV/Put", { 1: key, 2: value ?? "" }),
+  commandOf: (key, value) => etcdctlText(value === undefined ? "KV/Range" : "KV/Put", { key, value }),
 };

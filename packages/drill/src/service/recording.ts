@@ -16,19 +16,26 @@ function replyText(reply: unknown): string {
   return text?.length > MAX_REPLY_LENGTH ? `${text.slice(0, MAX_REPLY_LENGTH)}...` : String(text);
 }
 
+type Send = (...words: readonly string[]) => Promise<unknown>;
+
 /** Returns the channel through which to send the operation. A module's own calls can't be seen. */
 export function recording<Channel>(channel: Channel, { commands, replies }: Sent): Channel {
   if (channel instanceof EtcdChannel)
     channel.onRequest = (method, request) => commands.push(etcdctlText(method, request));
   if (typeof channel !== "function") return channel;
-  const call = (...words: readonly string[]): Promise<unknown> => {
-    const at = commands.push(redisText(words)) - 1;
-    const reply: Promise<unknown> = channel(...words);
-    const note = (value: unknown): void => {
-      replies[at] = replyText(value);
+  const { other } = channel as { other?: (purpose: string) => Promise<Send> };
+  const recorded =
+    (send: Send, remark = ""): Send =>
+    (...words) => {
+      const at = commands.push(redisText(words) + remark) - 1;
+      const reply = send(...words);
+      const note = (value: unknown): void => {
+        replies[at] = replyText(value);
+      };
+      reply.then(note, note);
+      return reply;
     };
-    reply.then(note, note);
-    return reply;
-  };
-  return call as Channel;
+  return Object.assign(recorded(channel as Send), {
+    other: async (purpose: string) => other && recorded(await other(purpose), ` # on the ${purpose}'s connection`),
+  }) as Channel;
 }

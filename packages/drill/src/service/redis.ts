@@ -12,17 +12,19 @@ export type RedisReply = string | number | null | Error | readonly RedisReply[];
 
 export class RedisConnection implements Connection {
   readonly #password: ProtocolSettings["password"];
+  readonly #keyTag: string;
   #socket: Socket | undefined;
   #chunks: AsyncIterator<string> | undefined;
   #unread = "";
   #lastReply: Promise<unknown> = Promise.resolve();
 
-  constructor({ password }: ProtocolSettings) {
+  constructor({ password, keyTag = "" }: ProtocolSettings) {
+    this.#keyTag = keyTag;
     this.#password = password;
   }
 
-  read = (target: ServiceTarget, key: string) => this.#call(target, "GET", key);
-  write = (target: ServiceTarget, key: string, value: string) => this.#call(target, "SET", key, value);
+  read = (target: ServiceTarget, key: string) => this.#call(target, "GET", this.#keyTag + key);
+  write = (target: ServiceTarget, key: string, value: string) => this.#call(target, "SET", this.#keyTag + key, value);
   isLeader = async (target: ServiceTarget) => /^role:master/m.test(await this.#info(target));
   isInSync = async (target: ServiceTarget) => !/^master_link_status:down/m.test(await this.#info(target));
   /** Without the AOF, a crash loses all that is newer than the last RDB file, if there is one. */
@@ -113,5 +115,6 @@ export function parseReply(text: string, start = 0): { reply: RedisReply; end: n
 export const redis: Protocol = {
   port: 6379,
   open: (settings) => new RedisConnection(settings),
-  commandOf: (key, value) => redisText(value === undefined ? ["GET", key] : ["SET", key, value]),
+  commandOf: (key, value, { keyTag = "" }) =>
+    redisText(value === undefined ? ["GET", keyTag + key] : ["SET", keyTag + key, value]),
 };

@@ -11,6 +11,7 @@ import { etcd } from "./etcd.ts";
 import { http } from "./http.ts";
 import { counter, type ServiceInput, store } from "./models.ts";
 import { redis } from "./redis.ts";
+import { findRedisShard } from "./redis-cluster.ts";
 import { PROBE_TIMEOUT_MS } from "./session.ts";
 import { redisEndpoint } from "./workloads/endpoints.ts";
 import { etcdWorkloads, moduleWorkloads, redisWorkloads } from "./workloads/workloads.ts";
@@ -24,6 +25,8 @@ export interface ServiceOptions extends ProtocolSettings, Pick<DrillPlugin, "por
   readonly leader?: LeaderRule | undefined;
   /** Default: `all` for etcd, and where a Service sends clients to all members and they can't ask who leads. Else `leader`. */
   readonly consistentReads?: ConsistentReads | undefined;
+  /** For `etcd`: lets the drill compact and defragment also on a real cluster, or beside others' keys. Default: no. */
+  readonly allowCompaction?: boolean | undefined;
 }
 
 /** Throws `bad-plan` if the client lacks a function, or nothing says who leads. */
@@ -58,6 +61,14 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
     commandOf: (key, input) => protocol.commandOf?.(key, input.op === "set" ? input.value : undefined, options),
     workloads: workloadsOf(options),
     connect: (access, purpose) => clients.connect(access, purpose),
+    workloadTag: options.keyTag,
+    async chooseShard(access, limits) {
+      const shard = client === "redis" ? await findRedisShard(options, access, limits) : undefined;
+      if (!shard) return undefined;
+      const plugin = serviceDrill({ ...options, keyTag: shard.tag });
+      const scope = `This is a Redis Cluster. The verdict is for one shard, ${shard.members.join(", ")}, where the hash tag ${shard.tag} kept all keys.`;
+      return { ...shard, plugin: { ...plugin, note: (each) => [scope, plugin.note?.(each)].join(" ").trim() } };
+    },
     connectTo: (access, member) => clients.connectTo(access, member),
     isPersistent: (access, member) => clients.withSession(access, member, (session) => session.isPersistent()),
     async version(access) {
@@ -71,10 +82,10 @@ export function serviceDrill(options: ServiceOptions): DrillPlugin<unknown, Serv
 }
 
 function workloadsOf(options: ServiceOptions): NonNullable<DrillPlugin["workloads"]> {
-  const { client, consistentReads = "all" } = options;
+  const { client, consistentReads = "all", allowCompaction } = options;
   const mayBeStale = consistentReads === "none";
   if (client === "redis") return redisWorkloads({ ...redisEndpoint(options), mayBeStale });
-  if (client === "etcd") return etcdWorkloads({ needsLeader: consistentReads !== "all", mayBeStale });
+  if (client === "etcd") return etcdWorkloads({ needsLeader: consistentReads !== "all", mayBeStale, allowCompaction });
   return typeof client === "string" ? {} : moduleWorkloads(client.workloads);
 }
 

@@ -11,6 +11,11 @@ import type { RedisReply } from "../redis.ts";
 /** Sends one command. Rejects if the reply is an error. */
 export type RedisCall = (...words: readonly string[]) => Promise<RedisReply>;
 
+export interface RedisChannel extends RedisCall {
+  /** A further connection to the same member, one for each purpose. It is closed with this one. */
+  other(purpose: string): Promise<RedisCall>;
+}
+
 export interface Dial {
   /** All keys that the connection is used for begin with this, and have its hash tag. */
   readonly key: string;
@@ -48,9 +53,21 @@ export interface Commands<Channel, In, Out> {
   waitMs?(input: In): number;
   /** Whether the next operation goes to the next member. */
   movesOnAfter?(input: In): boolean;
+  readonly secondLook?: SecondLook<Channel, In, Out>;
 }
 
-export type RedisCommands<In, Out> = Commands<RedisCall, In, Out>;
+/** Another way to read what the final read of a round does. */
+export interface SecondLook<Channel, In, Out> {
+  /** The `op` of the final read. */
+  readonly after: string;
+  /** The names of its commands. */
+  readonly by: string;
+  /** The final read, as it is sent. */
+  commandOf(key: string, input: In): string;
+  look(channel: Channel, key: string, input: In): Promise<Out>;
+}
+
+export type RedisCommands<In, Out> = Commands<RedisChannel, In, Out>;
 export type EtcdCommands<In, Out> = Commands<EtcdChannel, In, Out>;
 
 /** Every second client outlasts an election, and so learns what became of an operation that it interrupted. */

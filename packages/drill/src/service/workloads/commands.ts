@@ -14,7 +14,11 @@ export interface DataModel<State, Request> {
   create(kind: number, round: Round): State;
   /** Whether the command may be for this kind of keys. Default: yes. */
   suits?(op: string, state: State): boolean;
-  /** Makes up a command, and applies it to `state`. Returns undefined if there is none for this state. */
+  /**
+   * Makes up a command, and applies it to `state`. Returns undefined if there is none for this state. `round.operations`
+   * are those that the service has answered in this round. Only they may be parts of this one, which would otherwise be
+   * taken for unsupported with them.
+   */
   plan(op: string, state: State, round: Round): Prediction<Request> | undefined;
   /** A read of all the keys. */
   inspect(state: State): Prediction<Request>;
@@ -53,6 +57,12 @@ export function planCommands<State, Request>(
   const ops = [...operations, ...model.favourites.filter((op) => operations.includes(op))];
   const sets: KeySet<State>[] = [];
   const untried = new Set(operations);
+  const answered = new Set<string>();
+  // Within another command, its wrong result would count as that one's.
+  const isAccepted = (op: string): boolean =>
+    round.accepted?.some((name) =>
+      [op, op.split(" ")[0]].some((each) => each?.toLowerCase() === name.toLowerCase()),
+    ) === true;
   const create = (kind: number): KeySet<State> => {
     sets.push({ number: sets.length, state: model.create(kind, round) });
     return sets.at(-1) as KeySet<State>;
@@ -69,7 +79,7 @@ export function planCommands<State, Request>(
     for (const set of [...own.slice(first), ...own.slice(0, first)]) {
       if (model.suits?.(op, set.state) === false) continue;
       const next = structuredClone(set.state);
-      const prediction = model.plan(op, next, round);
+      const prediction = model.plan(op, next, { ...round, operations: [...answered] });
       if (prediction) return { op, set, next, prediction };
     }
     return undefined;
@@ -85,6 +95,7 @@ export function planCommands<State, Request>(
         untried.delete(op);
         const outcome = yield { op, set: set.number, request: prediction[0], expected: [prediction[1]] };
         if (outcome.kind === "done") {
+          if (!isAccepted(op)) answered.add(op);
           model.learn?.(next, op, outcome.output, round, set.state);
           set.state = next;
         } else if (outcome.kind === "unknown" || model.nonAtomic?.includes(op)) {
@@ -92,8 +103,10 @@ export function planCommands<State, Request>(
           set.isAbandoned = model.nonAtomic?.includes(op) === true;
           own[own.indexOf(set)] = create(own.indexOf(set));
         }
-        // The read outlasts an outage, in which each further write would cost a set.
-        if (outcome.kind !== "done" || random.chance(INSPECT_SHARE)) yield* inspect(set);
+        // The reads outlast an outage, in which each further write would cost a set. And they see what a failover or a
+        // restart has left, before a write hides it.
+        if (outcome.kind !== "done") for (const each of new Set([set, ...own])) yield* inspect(each);
+        else if (random.chance(INSPECT_SHARE)) yield* inspect(set);
       }
       if (!chosen || random.chance(REVISIT_SHARE))
         yield* inspect(random.pick([...own, ...sets.filter(({ uncertain }) => uncertain)]));

@@ -1,9 +1,8 @@
 /** Two clients increment one counter. */
 import type { IncrementInput as In } from "../../anomalies/increments.ts";
 import { type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
-import { numberOf } from "../protobuf.ts";
-import { type EtcdCommands, numberIn, type RedisCommands } from "./client.ts";
-import { KV } from "./etcd-requests.ts";
+import { type EtcdCommands, listOf, numberIn, type RedisCommands } from "./client.ts";
+import { get, txn } from "./etcd-requests.ts";
 
 export function planCounters(): RoundPlan<In, number> {
   let current = 0;
@@ -23,15 +22,28 @@ export function planCounters(): RoundPlan<In, number> {
 
 export const redisCounters: RedisCommands<In, number> = {
   operations: { add: "INCR" },
+  secondLook: {
+    after: "get",
+    by: "MGET",
+    commandOf: (key, { counter }) => `GET ${key}:${counter}`,
+    look: async (call, key, { counter }) => numberIn(listOf(await call("MGET", `${key}:${counter}`))[0] ?? 0),
+  },
   perform: async (call, key, { op, counter }) =>
     numberIn((await call(op === "add" ? "INCR" : "GET", `${key}:${counter}`)) ?? 0),
 };
 
-/** The counter is a key's version, which each put raises. A put returns the KeyValue before it, if asked to (4). */
+/** The counter is a key's version, which each put raises. */
 export const etcdCounters: EtcdCommands<In, number> = {
   operations: { add: "Put" },
-  perform: async (etcd, key, { op, counter }) =>
-    op === "add"
-      ? numberOf(await etcd.call("KV/Put", { 1: `${key}:${counter}`, 4: 1 }), 2, KV.version) + 1
-      : numberOf(await etcd.call("KV/Range", { 1: `${key}:${counter}` }), 2, KV.version),
+  secondLook: {
+    after: "get",
+    by: "Txn",
+    commandOf: (key, { counter }) => `Range ${key}:${counter}`,
+    look: async (etcd, key, { counter }) => (await txn(etcd, [get(`${key}:${counter}`)])).pairs[0]?.version ?? 0,
+  },
+  async perform(etcd, prefix, { op, counter }) {
+    const key = `${prefix}:${counter}`;
+    if (op === "add") return ((await etcd.call("KV/Put", { key, prevKv: true })).prevKv?.version ?? 0) + 1;
+    return (await etcd.call("KV/Range", { key })).kvs[0]?.version ?? 0;
+  },
 };

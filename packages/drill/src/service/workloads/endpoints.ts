@@ -7,7 +7,6 @@ import type { Access, Member } from "../../plugin.ts";
 import { reasonOf } from "../../wait.ts";
 import type { ProtocolSettings, ServiceTarget } from "../client.ts";
 import { EtcdChannel, isEtcdLeader } from "../etcd.ts";
-import { textOf } from "../protobuf.ts";
 import { RedisConnection } from "../redis.ts";
 import type { Dial, Endpoint, RedisCall } from "./client.ts";
 
@@ -41,6 +40,7 @@ export const moduleEndpoint: Endpoint<ServiceTarget> = {
 export const redisEndpoint = (settings: ProtocolSettings): Endpoint<RedisCall> => ({
   async open(access, dial) {
     const target = targetOf(access, memberFor(access, dial, false), dial);
+    dial.signal.throwIfAborted();
     const connection = new RedisConnection(settings);
     dial.signal.addEventListener("abort", connection.close);
     const confirm = () => requireLeader(connection.isLeader(target));
@@ -70,8 +70,8 @@ export function etcdEndpoint({ security, needsLeader = false }: EtcdOptions): En
     if (token) tokens.set(access, token);
     try {
       channel.token = await token;
-      // A serializable (7) read shows that the member is there and takes the token, also while it has no leader.
-      await channel.call("KV/Range", { 1: key, 7: 1 });
+      // A serializable read shows that the member is there and takes the token, also while it has no leader.
+      await channel.call("KV/Range", { key, serializable: true });
     } catch (error) {
       const isBad = channel.token === undefined || /auth|user name/.test(reasonOf(error));
       if (isBad && tokens.get(access) === token) tokens.delete(access);
@@ -90,7 +90,7 @@ export function etcdEndpoint({ security, needsLeader = false }: EtcdOptions): En
         dial.signal.addEventListener("abort", () => channel.close());
         try {
           // Whether the transport fits must be known before the shared token depends on it.
-          if (settings.transports.length > 1) await channel.call("Maintenance/Status").catch(unlessAnswered);
+          if (settings.transports.length > 1) await channel.call("Maintenance/Status", {}).catch(unlessAnswered);
           await signIn(access, channel, settings, dial.key);
           if (!needsLeader) return { member: member.name, channel };
           const confirm = () => requireLeader(isEtcdLeader(channel));
@@ -113,7 +113,7 @@ function unlessAnswered(error: unknown): void {
 /** Resolves with undefined while authentication is off. */
 async function authenticate(channel: EtcdChannel, user: NonNullable<EtcdSecurity["user"]>) {
   try {
-    return textOf(await channel.call("Auth/Authenticate", { 1: user.name, 2: user.password }), 2);
+    return (await channel.call("Auth/Authenticate", user)).token;
   } catch (error) {
     if (reasonOf(error).includes("authentication is not enabled")) return undefined;
     throw error;

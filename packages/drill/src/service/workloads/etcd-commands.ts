@@ -1,156 +1,93 @@
-/** Sends the requests of `etcd-model.ts`, and gives their replies the model's form. Field numbers are from `rpc.proto`. */
+/** Sends the requests of `etcd-model.ts`, and gives their replies the model's form. */
 import type { CommandInput, CommandOutput } from "../../anomalies/commands.ts";
 import { DrillError } from "../../errors.ts";
 import { reasonOf } from "../../wait.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { bigintOf, type Fields, fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
+import type { RequestOp, ResponseOp } from "../etcd-messages.ts";
 import type { EtcdCommands } from "./client.ts";
-import { ETCD_COMMANDS, type EtcdRequest, type KeyRequest, type Pair, RELATIONS, TARGETS } from "./etcd-model.ts";
-import { eventsIn, KV, revisionOf } from "./etcd-requests.ts";
+import { ETCD_COMMANDS } from "./etcd-cases.ts";
+import type { EtcdRequest, ModelEvent } from "./etcd-model.ts";
+import { eventsIn, revisionOf } from "./etcd-requests.ts";
 
-interface Call {
-  readonly method: string;
-  readonly fields: Fields;
-  replyIn(message: Buffer | undefined): unknown;
+/** Changes each key and each end of a range, at any depth. */
+const mapKeys = <T>(value: T, change: (key: string) => string): T =>
+  JSON.parse(JSON.stringify(value), (name, each) => (name === "key" || name === "rangeEnd" ? change(each) : each));
+
+export const isCompacted = (error: unknown): boolean => reasonOf(error).includes("revision has been compacted");
+
+/** A later compaction has taken what the request asks for. */
+const MOOT: CommandOutput = { reply: "compacted", isMoot: true };
+
+/** Only the end of a watch that starts too early names it. */
+async function compactRevisionOf(etcd: EtcdChannel, key: string, signal: AbortSignal): Promise<number> {
+  for await (const reply of etcd.stream("Watch/Watch", { createRequest: { key, startRevision: 1 } }, signal))
+    if (reply.canceled || !reply.created) return reply.compactRevision;
+  throw new DrillError("not-settled", "the watch ended");
 }
 
-const DESCENDING = 2;
-/** A Compare has the operand of its first target in this field, and those of the others in the following ones. */
-const FIRST_OPERAND = 4;
-
-const pairsIn = (prefix: string, message: Buffer | undefined, field: number): Pair[] =>
-  fieldsOf(message, field).map((pair) => ({
-    key: textOf(pair, KV.key).replace(prefix, ""),
-    value: textOf(pair, KV.value),
-    version: numberOf(pair, KV.version),
-    created: numberOf(pair, KV.createRevision),
-    modified: numberOf(pair, KV.modRevision),
-    lease: String(bigintOf(pair, KV.lease)),
-  }));
-
-/** `field` is its place in a transaction's RequestOp and ResponseOp. */
-function keyCall(prefix: string, request: KeyRequest): Call & { readonly field: number } {
-  if ("put" in request) {
-    const { put, value, lease } = request;
-    // It asks for the previous pair (4), and may keep its value (5) or lease (6).
-    const fields = {
-      1: prefix + put,
-      2: value ?? "",
-      3: BigInt(lease ?? 0),
-      4: 1,
-      5: Number(!value),
-      6: Number(!lease),
-    };
-    return { method: "KV/Put", field: 2, fields, replyIn: (reply) => ({ previous: pairsIn(prefix, reply, 2) }) };
-  }
-  const [from, to] = "range" in request ? request.range : request.delete;
-  const span = { 1: prefix + from, 2: prefix + to };
-  if ("delete" in request)
-    return {
-      method: "KV/DeleteRange",
-      field: 3,
-      fields: { ...span, 3: 1 },
-      replyIn: (reply) => ({ previous: pairsIn(prefix, reply, 3), count: numberOf(reply, 2) }),
-    };
-  const { limit = 0, revision = 0, isDescending } = request;
-  return {
-    method: "KV/Range",
-    field: 1,
-    fields: { ...span, 3: limit, 4: revision, 5: isDescending ? DESCENDING : 0 },
-    replyIn: (reply) => ({
-      pairs: pairsIn(prefix, reply, 2),
-      count: numberOf(reply, 4),
-      hasMore: numberOf(reply, 3) > 0,
-    }),
-  };
-}
-
-type WatchRequest = Extract<EtcdRequest, { watch: unknown }>;
-
-/** Asks for the previous pairs (6) too. An Event has its type (1), of which 1 is a deletion, its pair (2), and that one (3). */
-async function replay(etcd: EtcdChannel, prefix: string, { watch, from, until }: WatchRequest, signal: AbortSignal) {
-  const events = [];
-  for await (const reply of etcd.stream(
-    "Watch/Watch",
-    { 1: { 1: prefix + watch[0], 2: prefix + watch[1], 3: from, 6: 1 } },
-    signal,
-  )) {
-    for (const event of eventsIn(reply)) {
-      const [pair] = pairsIn(prefix, event, 2) as [Pair];
-      const [previous] = pairsIn(prefix, event, 3);
-      events.push({
-        revision: Number(pair.modified),
-        key: pair.key,
-        previous,
-        ...(numberOf(event, 1) !== 1 && { pair }),
-      });
-    }
+async function replay(etcd: EtcdChannel, request: Extract<EtcdRequest, { watch: unknown }>, signal: AbortSignal) {
+  const { watch, until, isAtCompaction } = request;
+  const events: ModelEvent[] = [];
+  for await (const reply of etcd.stream("Watch/Watch", { createRequest: watch }, signal)) {
+    if (reply.compactRevision > (events.length > 0 ? 0 : watch.startRevision)) return MOOT;
+    if (reply.compactRevision > 0) return { reply: `canceled, since revision ${reply.compactRevision} is compacted` };
+    for (const { kv, prevKv, isDeletion } of eventsIn(reply))
+      events.push({ revision: kv.modRevision, key: kv.key, kv: isDeletion ? undefined : kv, prevKv });
     if ((events.at(-1)?.revision ?? 0) < until) continue;
+    events.sort((a, b) => a.revision - b.revision || a.key.localeCompare(b.key));
     // This fails if a compaction has taken previous pairs away.
-    await etcd.call("KV/Range", { 1: prefix, 4: from - 1 });
-    return events.sort((a, b) => a.revision - b.revision || a.key.localeCompare(b.key));
+    const revision = isAtCompaction ? watch.startRevision : watch.startRevision - 1;
+    return etcd.call("KV/Range", { key: watch.key, revision }).then(
+      () => ({ reply: events }),
+      (error: unknown) => (isCompacted(error) ? MOOT : Promise.reject(error)),
+    );
   }
   throw new DrillError("not-settled", "the watch ended");
 }
 
-function callOf(prefix: string, request: Exclude<EtcdRequest, WatchRequest>): Call {
-  if ("keysOf" in request)
-    return {
-      method: "Lease/LeaseTimeToLive",
-      fields: { 1: BigInt(request.keysOf), 2: 1 },
-      replyIn: (reply) => ({
-        seconds: numberOf(reply, 4),
-        keys: fieldsOf(reply, 5)
-          .map((key) => String(key).replace(prefix, ""))
-          .sort(),
-      }),
-    };
-  if ("grant" in request) return { method: "Lease/LeaseGrant", fields: { 1: request.grant }, replyIn: () => "OK" };
+function replyOf({ range, put, deleteRange, txn }: ResponseOp): unknown {
+  if (txn) return { succeeded: txn.succeeded, responses: txn.responses.map(replyOf) };
+  return { ...(range ?? put ?? deleteRange), header: undefined };
+}
+
+async function callOp(etcd: EtcdChannel, request: RequestOp): Promise<ResponseOp> {
+  if ("range" in request) return { range: await etcd.call("KV/Range", request.range) };
+  if ("put" in request) return { put: await etcd.call("KV/Put", request.put) };
+  if ("txn" in request) return { txn: await etcd.call("KV/Txn", request.txn) };
+  return { deleteRange: await etcd.call("KV/DeleteRange", request.deleteRange) };
+}
+
+async function send(etcd: EtcdChannel, prefix: string, request: EtcdRequest, signal: AbortSignal) {
+  if ("watch" in request) return replay(etcd, request, signal);
+  if ("grant" in request) {
+    const { id } = await etcd.call("Lease/LeaseGrant", { ttl: request.grant });
+    return { reply: "OK", lease: id };
+  }
   if ("revoke" in request)
-    return { method: "Lease/LeaseRevoke", fields: { 1: BigInt(request.revoke) }, replyIn: () => "OK" };
-  if (!("if" in request)) return keyCall(prefix, request);
-  const comparisons = request.if.map(([key, target, relation, operand]) => ({
-    1: RELATIONS.indexOf(relation),
-    2: TARGETS.indexOf(target),
-    3: prefix + key,
-    [FIRST_OPERAND + TARGETS.indexOf(target)]: operand,
-  }));
-  const callsOf = (branch: readonly KeyRequest[]) => branch.map((each) => keyCall(prefix, each));
-  const branchOf = (branch: readonly KeyRequest[]) => callsOf(branch).map(({ field, fields }) => ({ [field]: fields }));
-  return {
-    method: "KV/Txn",
-    fields: { 1: comparisons, 2: branchOf(request.success), 3: branchOf(request.failure) },
-    replyIn(reply) {
-      const hasSucceeded = numberOf(reply, 2) > 0;
-      const responses = fieldsOf(reply, 3);
-      const calls = callsOf(hasSucceeded ? request.success : request.failure);
-      return { hasSucceeded, replies: calls.map(({ field, replyIn }, n) => replyIn(fieldOf(responses[n], field))) };
-    },
-  };
+    return { reply: "OK", revision: revisionOf(await etcd.call("Lease/LeaseRevoke", { id: request.revoke })) };
+  if ("keysOf" in request) {
+    const { grantedTtl, keys } = await etcd.call("Lease/LeaseTimeToLive", { id: request.keysOf, keys: true });
+    return { reply: { grantedTtl, keys: keys.map((key) => key.replace(prefix, "")).sort() } };
+  }
+  const response = await callOp(etcd, request);
+  return { reply: replyOf(response), revision: revisionOf(Object.values(response)[0]) };
 }
 
 /** These errors are answers about the data, which the model never predicts. */
 const MISSING = /requested lease not found|key not found|future revision/;
 
-async function send(
-  etcd: EtcdChannel,
-  prefix: string,
-  request: EtcdRequest,
-  signal: AbortSignal,
-): Promise<CommandOutput> {
-  if ("watch" in request) return { reply: await replay(etcd, prefix, request, signal) };
-  const { method, fields, replyIn } = callOf(prefix, request);
-  try {
-    const message = await etcd.call(method, fields);
-    const granted = "grant" in request && { lease: String(bigintOf(message, 2)) };
-    return { reply: replyIn(message), revision: revisionOf(message), ...granted };
-  } catch (error) {
-    if (MISSING.test(reasonOf(error))) return { reply: reasonOf(error) };
-    throw error;
-  }
-}
-
 export const etcdCommands: EtcdCommands<CommandInput<EtcdRequest>, CommandOutput> = {
   operations: Object.fromEntries(ETCD_COMMANDS.map((name) => [name, name])),
-  perform: (etcd, key, { set, request }, signal) => send(etcd, `${key}:${set}:`, request, signal),
+  async perform(etcd, key, { set, request }, signal) {
+    const prefix = `${key}:${set}:`;
+    try {
+      const inFull = mapKeys(request, (name) => prefix + name);
+      return mapKeys(await send(etcd, prefix, inFull, signal), (name) => name.replace(prefix, ""));
+    } catch (error) {
+      if (MISSING.test(reasonOf(error))) return { reply: reasonOf(error) };
+      if (!isCompacted(error) || !("range" in request)) throw error;
+      const isGone = (await compactRevisionOf(etcd, prefix, signal)) > (request.range.revision ?? Infinity);
+      return isGone ? MOOT : { reply: reasonOf(error) };
+    }
+  },
 };

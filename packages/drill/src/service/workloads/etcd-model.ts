@@ -1,201 +1,154 @@
-/** What etcd's requests do to a few keys and one lease. Pure. */
+/** What etcd's requests do to a few keys and their leases. Requests and replies have the fields of etcd's own. Pure. */
 import { ANY } from "../../anomalies/commands.ts";
-import type { Round } from "../../client-workload.ts";
-import type { DataModel } from "./commands.ts";
+import type { Compare, KeyRange, KeyValue, RangeRequest, RequestOp, WatchCreate } from "../etcd-messages.ts";
+import { NO_LEASE } from "../etcd-messages.ts";
 
-const KEYS = ["a", "b", "c", "d"];
-/** After all keys. */
-const END = "e";
-const NO_LEASE = "0";
+export const KEYS = ["a", "b", "c", "d"];
+export const ALL_KEYS = { key: "a", rangeEnd: "e" };
 /** Far longer than a round. */
-const LEASE_SECONDS = 900;
-/** How often a put becomes the moment that later reads of the past go back to. */
-const PAST_SHARE = 0.1;
-const HISTORY_REVISIONS = 8;
+export const LEASE_SECONDS = 900;
+export const HISTORY_REVISIONS = 8;
 
-/** In the order of their numbers in `rpc.proto`. */
-export const RELATIONS = ["=", ">", "<", "!="] as const;
-export const TARGETS = ["version", "created", "modified", "value"] as const;
-
-export interface Pair {
-  readonly key: string;
-  readonly value: string;
-  readonly version: number;
-  readonly created: number | typeof ANY;
-  readonly modified: number | typeof ANY;
-  readonly lease: string;
-}
-
-/** From the first key up to the second, which is not included. */
-type Span = readonly [string, string];
-export type Comparison = readonly [
-  key: string,
-  target: (typeof TARGETS)[number],
-  relation: (typeof RELATIONS)[number],
-  operand: string | number,
-];
-
-export type KeyRequest =
-  /** What it leaves out stays as it is. */
-  | { readonly put: string; readonly value?: string; readonly lease?: string }
-  | { readonly delete: Span }
-  | { readonly range: Span; readonly limit?: number; readonly isDescending?: boolean; readonly revision?: number };
+/** A revision is `ANY` until the service has named it. */
+export type Pair = Omit<KeyValue, "createRevision" | "modRevision"> &
+  Readonly<Record<"createRevision" | "modRevision", number | typeof ANY>>;
 
 export type EtcdRequest =
-  | KeyRequest
-  | { readonly if: readonly Comparison[]; readonly success: KeyRequest[]; readonly failure: KeyRequest[] }
+  | RequestOp
   | { readonly grant: number }
   | { readonly revoke: string }
   | { readonly keysOf: string }
-  | { readonly watch: Span; readonly from: number; readonly until: number };
+  /** It ends at the revision `until`. With `isAtCompaction`, the pairs before its first revision are gone. */
+  | { readonly watch: WatchCreate; readonly until: number; readonly isAtCompaction?: boolean };
 
-/** Without `pair`, it is a deletion. */
-interface Event {
+/** Without `kv`, it is a deletion. */
+export interface ModelEvent {
   readonly revision: number;
   readonly key: string;
-  readonly pair: Pair | undefined;
-  readonly previous: Pair | undefined;
+  readonly kv: Pair | undefined;
+  readonly prevKv: Pair | undefined;
 }
 
-interface State {
+/** A revision that has changed the keys. */
+export interface Revision {
+  readonly revision: number;
+  readonly pairs: readonly Pair[];
+  readonly events: readonly ModelEvent[];
+}
+
+export interface State {
   /** In the order of their keys. */
   pairs: readonly Pair[];
-  lease: string;
-  past?: { readonly revision: number; readonly pairs: readonly Pair[] };
-  /** The events of the last revisions that have changed the keys. */
-  history: readonly (readonly Event[])[];
+  leases: readonly string[];
+  /** A revision that may be far older than the history. */
+  past?: Revision;
+  history: readonly Revision[];
 }
 
-const find = ({ pairs }: State, key: string): Pair | undefined => pairs.find((pair) => pair.key === key);
-const within = (pairs: readonly Pair[], [from, to]: Span): Pair[] => pairs.filter(({ key }) => key >= from && key < to);
+export const emptyState = (): State => ({ pairs: [], leases: [], history: [] });
 
-/** A key that does not exist has no value, and 0 as each number. */
-function holds(state: State, [key, target, relation, operand]: Comparison): boolean {
-  const actual = find(state, key)?.[target] ?? (target === "value" ? undefined : 0);
-  if (actual === undefined) return false;
-  return { "=": actual === operand, ">": actual > operand, "<": actual < operand, "!=": actual !== operand }[relation];
+export const covers = ({ key, rangeEnd }: KeyRange, other: string): boolean =>
+  rangeEnd ? other >= key && other < rangeEnd : other === key;
+export const within = (pairs: readonly Pair[], range: KeyRange): Pair[] =>
+  pairs.filter(({ key }) => covers(range, key));
+
+export const FIELD_OF = {
+  VERSION: "version",
+  CREATE: "createRevision",
+  MOD: "modRevision",
+  VALUE: "value",
+  LEASE: "lease",
+} as const;
+
+/** It must hold for each key of its range. A key that does not exist has no value, and 0 as each number. */
+function holds({ pairs }: State, compare: Compare): boolean {
+  const field = FIELD_OF[compare.target];
+  const found = within(pairs, compare).map((pair) => pair[field]);
+  if (found.length === 0 && field === "value") return false;
+  const ordered = (each: string | number) => (field === "value" ? each : BigInt.asIntN(64, BigInt(each)));
+  const operand = ordered(compare[field] ?? 0);
+  return (found.length > 0 ? found : [0]).map(ordered).every((actual) => {
+    const isEqual = actual === operand;
+    return { equal: isEqual, greater: actual > operand, less: actual < operand, notEqual: !isEqual }[compare.result];
+  });
 }
 
-/** Changes `state`, and returns the reply. */
-function applyEtcd(state: State, request: EtcdRequest): unknown {
-  if ("if" in request) {
-    const hasSucceeded = request.if.every((comparison) => holds(state, comparison));
-    const replies = (hasSucceeded ? request.success : request.failure).map((each) => applyEtcd(state, each));
-    return { hasSucceeded, replies };
+export const pairsAt = ({ pairs, past, history }: State, revision: number | undefined): readonly Pair[] =>
+  [past, ...history].find((each) => each && each.revision === revision)?.pairs ?? pairs;
+
+const isBetween = (revision: number | typeof ANY, min = 0, max = Infinity): boolean =>
+  revision === ANY || (revision >= min && revision <= max);
+
+/** As in etcd, `count` ignores the limit and the filters. */
+function range(state: State, request: RangeRequest) {
+  const { sortTarget = "key", sortOrder, limit, keysOnly, countOnly } = request;
+  const all = within(pairsAt(state, request.revision), request);
+  const matching = all
+    .filter(({ modRevision }) => isBetween(modRevision, request.minModRevision, request.maxModRevision))
+    .filter(({ createRevision }) => isBetween(createRevision, request.minCreateRevision, request.maxCreateRevision))
+    .sort((a, b) => (a[sortTarget] < b[sortTarget] ? -1 : 1) * (sortOrder === "descending" ? -1 : 1));
+  const kvs = matching.slice(0, limit || undefined).map((pair) => (keysOnly ? { ...pair, value: "" } : pair));
+  return { kvs: countOnly ? [] : kvs, count: all.length, more: !countOnly && kvs.length < matching.length };
+}
+
+export const eventsOf = ({ history }: State, watch: WatchCreate): ModelEvent[] =>
+  history
+    .flatMap(({ events }) => events)
+    .filter(({ revision, key }) => revision >= watch.startRevision && covers(watch, key))
+    .filter(({ kv }) => !watch.filters?.includes(kv ? "noPut" : "noDelete"));
+
+/** Changes `state`, and returns the reply. All comparisons see the state `before`, also those of a nested transaction. */
+export function applyEtcd(state: State, request: EtcdRequest, before: State = { ...state }): unknown {
+  if ("txn" in request) {
+    const { compare, success, failure = [] } = request.txn;
+    const succeeded = compare.every((each) => holds(before, each));
+    return { succeeded, responses: (succeeded ? success : failure).map((each) => applyEtcd(state, each, before)) };
   }
-  if ("range" in request) {
-    const all = within((request.revision && state.past?.pairs) || state.pairs, request.range);
-    const pairs = (request.isDescending ? all.toReversed() : all).slice(0, request.limit || undefined);
-    return { pairs, count: all.length, hasMore: pairs.length < all.length };
-  }
-  if ("delete" in request) {
-    const previous = within(state.pairs, request.delete);
-    state.pairs = state.pairs.filter((pair) => !previous.includes(pair));
-    return { previous, count: previous.length };
+  if ("range" in request) return range(state, request.range);
+  if ("deleteRange" in request) {
+    const deleted = within(state.pairs, request.deleteRange);
+    state.pairs = state.pairs.filter((pair) => !deleted.includes(pair));
+    return { prevKvs: request.deleteRange.prevKv ? deleted : [], deleted: deleted.length };
   }
   if ("put" in request) {
-    const old = find(state, request.put);
-    const { put: key, value = old?.value ?? "", lease = old?.lease ?? NO_LEASE } = request;
-    const pair: Pair = {
-      key,
-      value,
-      version: 1 + (old?.version ?? 0),
-      created: old?.created ?? ANY,
-      modified: ANY,
-      lease,
-    };
+    const [old] = within(state.pairs, request.put);
+    const { key, value = old?.value ?? "", lease = old?.lease ?? NO_LEASE, prevKv } = request.put;
+    const [version, createRevision] = [1 + (old?.version ?? 0), old?.createRevision ?? ANY];
+    const pair: Pair = { key, value, version, createRevision, modRevision: ANY, lease };
     state.pairs = [...state.pairs.filter((each) => each !== old), pair].sort((a, b) => a.key.localeCompare(b.key));
-    return { previous: old ? [old] : [] };
+    return { prevKv: prevKv ? old : undefined };
   }
-  if ("watch" in request) return state.history.flat();
-  if ("keysOf" in request)
-    return {
-      seconds: LEASE_SECONDS,
-      keys: state.pairs.filter(({ lease }) => lease === request.keysOf).map(({ key }) => key),
-    };
+  if ("watch" in request) {
+    const { watch, isAtCompaction } = request;
+    const isGone = ({ revision }: ModelEvent): boolean => isAtCompaction === true && revision === watch.startRevision;
+    return eventsOf(state, watch).map((event) => ({
+      ...event,
+      prevKv: watch.prevKv ? (isGone(event) ? ANY : event.prevKv) : undefined,
+    }));
+  }
+  if ("keysOf" in request) {
+    const keys = state.pairs.filter(({ lease }) => lease === request.keysOf).map(({ key }) => key);
+    return { grantedTtl: LEASE_SECONDS, keys };
+  }
   if ("revoke" in request) {
     state.pairs = state.pairs.filter(({ lease }) => lease !== request.revoke);
-    state.lease = NO_LEASE;
+    state.leases = state.leases.filter((lease) => lease !== request.revoke);
   }
   return "OK";
 }
 
-function drawSpan({ random }: Round): Span {
-  const first = random.int(KEYS.length);
-  return [KEYS[first] as string, random.pick([...KEYS.slice(first + 1), END])];
+/** Completes the state after a request with the revision that the service gave it. */
+export function learnRevision(state: State, before: State, revision: number): void {
+  const known = (each: Pair["modRevision"]): number => (each === ANY ? revision : each);
+  const pairs = state.pairs.map((pair) => ({
+    ...pair,
+    createRevision: known(pair.createRevision),
+    modRevision: known(pair.modRevision),
+  }));
+  const events = KEYS.map((key) => {
+    const [[kv], [prevKv]] = [within(pairs, { key }), within(before.pairs, { key })];
+    return { revision, key, kv, prevKv };
+  }).filter(({ kv, prevKv }) => kv?.modRevision !== prevKv?.modRevision);
+  state.pairs = pairs;
+  if (events.length > 0) state.history = [...state.history, { revision, pairs, events }].slice(-HISTORY_REVISIONS);
 }
-
-function drawPut(state: State, { random, value }: Round, put = random.pick(KEYS)): KeyRequest {
-  const kept = find(state, put) && random.pick(["value", "lease", "", "", ""]);
-  return {
-    put,
-    ...(kept !== "value" && { value: String(value()) }),
-    ...(kept !== "lease" && { lease: random.pick([state.lease, NO_LEASE]) }),
-  };
-}
-
-/** Its operand is at or beside the actual one, where mistakes show. */
-function drawComparison(state: State, { random }: Round): Comparison {
-  const [key, target] = [random.pick(KEYS), random.pick(TARGETS)];
-  const operand = Math.max(0, Number(find(state, key)?.[target] ?? 0) + random.pick([-1, 0, 0, 1]));
-  return [key, target, random.pick(RELATIONS), target === "value" ? String(operand) : operand];
-}
-
-/** No key may be written twice in it, and each read must see the writes before it. */
-function drawBranch(state: State, round: Round): KeyRequest[] {
-  const { random } = round;
-  const span = drawSpan(round);
-  const deletion = random.chance(0.25) ? [{ delete: span }] : [];
-  const free = KEYS.filter((key) => deletion.length === 0 || key < span[0] || key >= span[1]);
-  const puts = free.filter(() => random.chance(0.4)).map((key) => drawPut(state, round, key));
-  return [{ range: drawSpan(round) }, ...deletion, ...puts, { range: drawSpan(round) }];
-}
-
-const DRAWS: Record<string, (state: State, round: Round) => EtcdRequest | undefined> = {
-  Put: drawPut,
-  DeleteRange: (_, round) => ({ delete: drawSpan(round) }),
-  Range: (_, round) => ({ range: drawSpan(round), limit: round.random.int(3), isDescending: round.random.chance(0.3) }),
-  "Range at a revision": ({ past }) => past && { range: ["a", END], revision: past.revision },
-  Txn(state, round) {
-    const comparisons = Array.from({ length: 1 + round.random.int(2) }, () => drawComparison(state, round));
-    return { if: comparisons, success: drawBranch(state, round), failure: drawBranch(state, round) };
-  },
-  LeaseGrant: ({ lease }) => (lease === NO_LEASE ? { grant: LEASE_SECONDS } : undefined),
-  LeaseRevoke: ({ lease }) => (lease === NO_LEASE ? undefined : { revoke: lease }),
-  LeaseTimeToLive: ({ lease }) => (lease === NO_LEASE ? undefined : { keysOf: lease }),
-  "Watch from a revision"({ history }) {
-    const [first, last] = [history[0]?.[0], history.at(-1)?.[0]];
-    return first && last && { watch: ["a", END], from: first.revision, until: last.revision };
-  },
-};
-
-export const ETCD_COMMANDS = Object.keys(DRAWS);
-
-export const etcdModel: DataModel<State, EtcdRequest> = {
-  favourites: ["Put", "Txn", "Put", "LeaseGrant", "Put", "Txn", "Put"],
-  // Few, so that many requests meet the same lease.
-  kinds: 2,
-  create: () => ({ pairs: [], lease: NO_LEASE, history: [] }),
-  plan(op, state, round) {
-    const request = DRAWS[op]?.(state, round);
-    return request && [request, applyEtcd(state, request)];
-  },
-  inspect(state) {
-    const request = { range: ["a", END] } as const;
-    return [request, applyEtcd(state, request)];
-  },
-  learn(state, op, { revision = 0, lease = state.lease }, { random }, before) {
-    const known = (each: Pair["created"]): number => (each === ANY ? revision : each);
-    state.pairs = state.pairs.map((pair) => ({
-      ...pair,
-      created: known(pair.created),
-      modified: known(pair.modified),
-    }));
-    state.lease = lease;
-    const events = KEYS.map((key) => ({ revision, key, pair: find(state, key), previous: find(before, key) }));
-    const changes = events.filter(({ pair, previous }) => pair?.modified !== previous?.modified);
-    if (changes.length > 0) state.history = [...state.history, changes].slice(-HISTORY_REVISIONS);
-    if (op === "Put" && (!state.past || random.chance(PAST_SHARE))) state.past = { revision, pairs: state.pairs };
-  },
-  cleanUp: ({ lease }) => (lease === NO_LEASE ? [] : [{ revoke: lease }]),
-};

@@ -1,46 +1,65 @@
-/** The parts of etcd's transactions and watches, by the field numbers of `rpc.proto` and `kv.proto`. */
+/** The parts of etcd's transactions and watches that several workloads use. */
 import { DrillError } from "../../errors.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { type Fields, fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
+import type { Compare, Event, KeyRange, KeyValue, RequestOp, Response } from "../etcd-messages.ts";
+import { NO_LEASE } from "../etcd-messages.ts";
 
-/** The fields of a KeyValue. */
-export const KV = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
-
-export const get = (key: string): Fields => ({ 1: { 1: key } });
-export const put = (key: string, value: string, lease = 0n): Fields => ({ 2: { 1: key, 2: value, 3: lease } });
+export const get = (key: string): RequestOp => ({ range: { key } });
+export const put = (key: string, value: string, lease = NO_LEASE): RequestOp => ({ put: { key, value, lease } });
 /** Revision 0 stands for a key that does not exist. */
-export const isUnchanged = (key: string, modRevision: number): Fields => ({ 2: 2, 3: key, 6: modRevision });
+export const isUnchanged = (key: string, modRevision: number): Compare => ({
+  key,
+  target: "MOD",
+  result: "equal",
+  modRevision,
+});
 
-/** The revision in the header of any reply. */
-export const revisionOf = (reply: Buffer): number => numberOf(reply, 1, 3);
+/** All keys that begin with `prefix`. */
+export const rangeOf = (prefix: string): Required<KeyRange> => ({
+  key: prefix,
+  rangeEnd: prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1),
+});
+
+export const revisionOf = ({ header }: Response<"KV/Compact">): number => header?.revision ?? 0;
 
 export const COMPACTED = "the revision is compacted";
 
-/** A WatchResponse has canceled (4), compact_revision (5), cancel_reason (6) and events (11). Throws if it ends the watch. */
-export function eventsIn(reply: Buffer): Buffer[] {
-  if (numberOf(reply, 5) > 0) throw new DrillError("not-settled", COMPACTED);
-  if (numberOf(reply, 4) === 1) throw new DrillError("not-settled", `the watch was canceled: ${textOf(reply, 6)}`);
-  return fieldsOf(reply, 11);
+/** Throws if the reply ends the watch. */
+export function eventsIn(reply: Response<"Watch/Watch">): readonly Event[] {
+  if (reply.compactRevision > 0) throw new DrillError("not-settled", COMPACTED);
+  if (reply.canceled) throw new DrillError("not-settled", `the watch was canceled: ${reply.cancelReason}`);
+  return reply.events;
+}
+
+/**
+ * Rejects with `impossible` if the member's version of etcd has this bug, which is mended in 3.4.36 and 3.5.18. Every
+ * drill of such a version would end with it, before any fault.
+ */
+export async function requireMended(etcd: EtcdChannel, issue: number): Promise<void> {
+  const { version } = await etcd.call("Maintenance/Status", {});
+  const [major, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
+  if (major === 3 && (minor < 4 || (minor === 4 && patch < 36) || (minor === 5 && patch < 18)))
+    throw new DrillError("impossible", `etcd ${version} may have the known bug etcd-io/etcd#${issue}`);
 }
 
 interface TxnResult {
   readonly hasSucceeded: boolean;
   readonly revision: number;
   readonly term: number;
-  /** For each request: the KeyValue that it has read, if any. */
-  readonly pairs: readonly (Buffer | undefined)[];
+  /** For each request: the pair that it has read, if any. */
+  readonly pairs: readonly (KeyValue | undefined)[];
 }
 
 export async function txn(
   etcd: EtcdChannel,
-  requests: readonly Fields[],
-  conditions: readonly Fields[] = [],
+  success: readonly RequestOp[],
+  compare: readonly Compare[] = [],
 ): Promise<TxnResult> {
-  const reply = await etcd.call("KV/Txn", { 1: conditions, 2: requests });
+  const reply = await etcd.call("KV/Txn", { compare, success });
   return {
-    hasSucceeded: numberOf(reply, 2) === 1,
+    hasSucceeded: reply.succeeded,
     revision: revisionOf(reply),
-    term: numberOf(reply, 1, 4),
-    pairs: fieldsOf(reply, 3).map((response) => fieldOf(response, 1, 2)),
+    term: reply.header?.raftTerm ?? 0,
+    pairs: reply.responses.map(({ range }) => range?.kvs[0]),
   };
 }

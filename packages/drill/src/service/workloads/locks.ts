@@ -8,9 +8,9 @@ import type { LockInput as In, LockOutput as Out } from "../../anomalies/locks.t
 import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { bigintOf, numberOf, textOf } from "../protobuf.ts";
+import { NO_LEASE } from "../etcd-messages.ts";
 import { type EtcdCommands, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
-import { get, isUnchanged, KV, put, txn } from "./etcd-requests.ts";
+import { get, isUnchanged, put, txn } from "./etcd-requests.ts";
 
 const TTLS_MS = { short: 3000, long: 45_000, renewed: 3000 };
 const QUEUED = { lock: "queued", ttlMs: 5000 };
@@ -93,20 +93,19 @@ export const redisLocks: RedisCommands<In, Out> = {
   },
 };
 
-async function revoke(etcd: EtcdChannel, lease: bigint): Promise<Out> {
-  if (lease !== 0n) await etcd.call("Lease/LeaseRevoke", { 1: lease });
+async function revoke(etcd: EtcdChannel, id = NO_LEASE): Promise<Out> {
+  if (id !== NO_LEASE) await etcd.call("Lease/LeaseRevoke", { id });
   return NOBODY;
 }
 
-/** A waiter leaves the queue by revoking its lease. A LockRequest has the name (1) and the lease (2). */
-async function waitInQueue(etcd: EtcdChannel, key: string, lease: bigint, timeUp: AbortSignal): Promise<boolean> {
-  const locking = etcd.call("v3lockpb.Lock/Lock", { 1: key, 2: lease }).then(() => true);
+/** A waiter leaves the queue by revoking its lease. */
+async function waitInQueue(etcd: EtcdChannel, name: string, lease: string, timeUp: AbortSignal): Promise<boolean> {
+  const locking = etcd.call("v3lockpb.Lock/Lock", { name, lease }).then(() => true);
   const hasLock = await Promise.race([locking, timeUp.aborted ? false : once(timeUp, "abort").then(() => false)]);
   if (!hasLock) await revoke(etcd, lease);
   return hasLock;
 }
 
-/** Requests about leases have the TTL or the id as field 1. Their replies have the id as 2, and the TTL as 3. */
 export const etcdLocks: EtcdCommands<In, Out> = {
   operations: { acquire: "LeaseGrant", inspect: "Txn", renew: "LeaseKeepAlive", release: "LeaseRevoke", wait: "Lock" },
   waitMs: (input) => (input.op === "wait" ? input.waitMs : 0),
@@ -115,20 +114,19 @@ export const etcdLocks: EtcdCommands<In, Out> = {
     if (!("holder" in input)) {
       // A lease ends by a write. This one proves that the service can write, and so could have ended it.
       const { pairs, term } = await txn(etcd, [get(key), put(`${prefix}:probe`, "")]);
-      if (input.op === "clear") return revoke(etcd, bigintOf(pairs[0], KV.lease));
-      return { holder: pairs[0] ? numberIn(textOf(pairs[0], KV.value)) : null, term };
+      if (input.op === "clear") return revoke(etcd, pairs[0]?.lease);
+      return { holder: pairs[0] ? numberIn(pairs[0].value) : null, term };
     }
     const { op, holder } = input;
-    if (op === "release") return revoke(etcd, BigInt(input.lease ?? 0));
+    if (op === "release") return revoke(etcd, input.lease);
     if (op === "renew") {
-      for await (const reply of etcd.stream("Lease/LeaseKeepAlive", { 1: BigInt(input.lease ?? 0) }, signal))
-        return numberOf(reply, 3) > 0 ? { holder } : NOBODY;
+      for await (const reply of etcd.stream("Lease/LeaseKeepAlive", { id: input.lease ?? NO_LEASE }, signal))
+        return reply.ttl > 0 ? { holder } : NOBODY;
       throw new DrillError("unreachable", "the renewal was not answered");
     }
-    const granted = await etcd.call("Lease/LeaseGrant", { 1: input.ttlMs / 1000 });
-    const lease = bigintOf(granted, 2);
-    if (op === "wait") return (await waitInQueue(etcd, key, lease, signal)) ? { holder, lease: String(lease) } : NOBODY;
+    const { id: lease, ttl } = await etcd.call("Lease/LeaseGrant", { ttl: input.ttlMs / 1000 });
+    if (op === "wait") return (await waitInQueue(etcd, key, lease, signal)) ? { holder, lease } : NOBODY;
     const { hasSucceeded } = await txn(etcd, [put(key, String(holder), lease)], [isUnchanged(key, 0)]);
-    return hasSucceeded ? { holder, lease: String(lease), ttlMs: 1000 * numberOf(granted, 3) } : revoke(etcd, lease);
+    return hasSucceeded ? { holder, lease, ttlMs: 1000 * ttl } : revoke(etcd, lease);
   },
 };

@@ -4,6 +4,7 @@ import { type Round, type RoundPlan, type Script, untilAnswered } from "../../cl
 import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
 import { listOf, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
+import { listByIndex } from "./second-look.ts";
 
 /** The short waits end at about the time when a push that was sent with them is committed. */
 const BLOCKS_MS = [5, 10, 20, 50, 1000, 1000];
@@ -42,6 +43,12 @@ const waitMs = (input: In): number => (input.op === "take" ? input.blockMs : 0);
 
 export const redisLists: RedisCommands<In, Out> = {
   operations: { push: "RPUSH", take: "BLPOP" },
+  secondLook: {
+    after: "remaining",
+    by: "LLEN and LINDEX",
+    commandOf: (key, { queue }) => `LRANGE ${key}:${queue} 0 -1`,
+    look: async (call, key, { queue }) => ({ items: await listByIndex(call, `${key}:${queue}`) }),
+  },
   waitMs,
   async perform(call, prefix, input) {
     const key = `${prefix}:${input.queue}`;
@@ -68,10 +75,28 @@ const orNothing =
     throw error;
   };
 
+/** More than a round can add. */
+const MAX_ENTRIES = "10000";
+
+/** An entry that the group has forgotten is still in the stream, so it counts too. `pending` shows the difference. */
+async function pendingByRange(call: RedisCall, key: string): Promise<Out> {
+  const entries = listOf(await call("XRANGE", key, "-", "+", "COUNT", MAX_ENTRIES)).map(listOf);
+  const rows = await call("XPENDING", key, GROUP, "-", "+", MAX_ENTRIES).catch(orNothing("NOGROUP"));
+  const ids = new Set(listOf(rows).map((row) => listOf(row)[0]));
+  const itemsOf = (some: typeof entries) => some.map(([, fields]) => numberIn(listOf(fields)[1]));
+  return { items: itemsOf(entries), pending: itemsOf(entries.filter(([id]) => ids.has(id))) };
+}
+
 const nothing = (_: RedisReply): Out => ({});
 
 export const redisStreams: RedisCommands<In, Out> = {
   operations: { push: "XADD", take: "XREADGROUP", ack: "XACK" },
+  secondLook: {
+    after: "remaining",
+    by: "XRANGE",
+    commandOf: (key) => `XREADGROUP GROUP ${GROUP} consumer STREAMS ${key} 0`,
+    look: pendingByRange,
+  },
   waitMs,
   async perform(call, key, input) {
     if (input.op === "push") return call("XADD", key, "*", "item", String(input.item)).then(nothing);

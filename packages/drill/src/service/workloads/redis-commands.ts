@@ -1,19 +1,18 @@
 /** Sends the requests of `redis-model.ts`, and gives their replies the model's form. */
-import { setTimeout as delay } from "node:timers/promises";
 import type { CommandInput, CommandOutput } from "../../anomalies/commands.ts";
-import { DrillError, isDrillError } from "../../errors.ts";
+import { DrillError } from "../../errors.ts";
 import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
-import { listOf, type RedisCall, type RedisCommands } from "./client.ts";
+import { listOf, type RedisCall, type RedisChannel, type RedisCommands } from "./client.ts";
 import { requireNoEviction } from "./locks.ts";
-import { REDIS_COMMANDS, type RedisRequest, redisModel, type Type } from "./redis-model.ts";
-import { FIELDS, KEYS, TTL_UNIT_MS, type Words } from "./redis-types/draw.ts";
+import { pipeline, sendCase } from "./redis-case-steps.ts";
+import { REDIS_COMMANDS, type RedisRequest, redisModel } from "./redis-model.ts";
+import { FIELDS, KEYS, SCRATCH_KEY, TTL_UNIT_MS, type Words } from "./redis-types/draw.ts";
+import { GROUP, MAX_LISTED } from "./redis-types/streams.ts";
 import { BLOCK_BYTES, BLOCK_LETTERS } from "./redis-types/strings.ts";
-import { multi, repliesOfExec } from "./transactions.ts";
-
-type Commands = readonly (readonly string[])[];
-
-const pipeline = (call: RedisCall, commands: Commands) => Promise.all(commands.map((words) => call(...words)));
+import type { Type } from "./redis-types/types.ts";
+import { BLOCK_MS } from "./redis-types/waiters.ts";
+import { repliesOfExec } from "./transactions.ts";
 
 const pairsIn = (reply: RedisReply) =>
   Object.fromEntries(listOf(reply).flatMap((name, n, all) => (n % 2 === 0 ? [[name, Number(all[n + 1])]] : [])));
@@ -26,27 +25,49 @@ const READS: Record<Type, Read> = {
   text: [["GET"], "STRLEN", (reply) => reply ?? ""],
   list: [["LRANGE", "0", "-1"], "LLEN", listOf],
   hash: [["HGETALL"], "HLEN", pairsIn],
+  expiringHash: [["HGETALL"], "HLEN", pairsIn],
   set: [["SMEMBERS"], "SCARD", (reply) => Object.fromEntries(listOf(reply).map((member) => [member, 1]))],
   zset: [["ZRANGE", "0", "-1", "WITHSCORES"], "ZCARD", pairsIn],
   stream: [["XRANGE", "-", "+"], "XLEN", listOf],
 };
 
+const unitsOf = (ttlMs: RedisReply | undefined): number =>
+  Number(ttlMs) < 0 ? 0 : Math.max(1, Math.round(Number(ttlMs) / TTL_UNIT_MS));
+
+/** What else is read of a key: the times to live of its fields, or its consumer group. */
+const detailsOf = (type: Type, key: string): Words[] => {
+  if (type === "expiringHash") return [["HPTTL", key, "FIELDS", FIELDS.length, ...FIELDS]];
+  return type === "stream"
+    ? [
+        ["XINFO", "GROUPS", key],
+        ["XPENDING", key, GROUP, "-", "+", MAX_LISTED],
+      ]
+    : [];
+};
+
+function contentIn(type: Type, replies: readonly RedisReply[]) {
+  const [whole = null, length, ttlMs] = repliesOfExec(replies.slice(0, 3));
+  const [details, pending] = replies.slice(3);
+  const value = READS[type][2](whole);
+  const content = { value, length: Number(length) / (type === "text" ? BLOCK_BYTES : 1), ttl: unitsOf(ttlMs) };
+  if (type === "expiringHash") {
+    const ttlOf = (field: string): number => unitsOf(listOf(details)[FIELDS.indexOf(field.charAt(0))]);
+    const fields = Object.entries(value as object).map(([field, number]) => [field, { number, ttl: ttlOf(field) }]);
+    return { ...content, value: Object.fromEntries(fields) };
+  }
+  // Both fail for a stream that does not exist.
+  if (!Array.isArray(details) || !Array.isArray(pending)) return content;
+  const info = listOf(details[0] ?? []);
+  return { ...content, group: { lastDelivered: info[info.indexOf("last-delivered-id") + 1], pending } };
+}
+
 /** In a transaction, because a command without an answer may take effect between two reads. */
-async function inspect(call: RedisCall, prefix: string, type: Type) {
-  const [[name, ...rest], count, valueIn] = READS[type];
-  const readsOf = (key: string) => [
-    [name, key, ...rest],
-    [count, key],
-    ["PTTL", key],
-  ];
-  const reads = KEYS.flatMap((key) => readsOf(prefix + key));
-  const replies = repliesOfExec((await pipeline(call, [["MULTI"], ...reads, ["EXEC"]])).at(-1));
-  const keyIn = ([value = null, length, ttlMs]: readonly RedisReply[]) => ({
-    value: valueIn(value),
-    length: Number(length) / (type === "text" ? BLOCK_BYTES : 1),
-    ttl: Number(ttlMs) < 0 ? 0 : Math.max(1, Math.round(Number(ttlMs) / TTL_UNIT_MS)),
-  });
-  return { a: keyIn(replies), b: keyIn(replies.slice(replies.length / 2)) };
+async function inspect(call: RedisCall, type: Type, named: (words: Words) => string[]) {
+  const [[name, ...rest], count] = READS[type];
+  const reads = KEYS.flatMap((key) => [[name, key, ...rest], [count, key], ["PTTL", key], ...detailsOf(type, key)]);
+  const replies = listOf((await pipeline(call, [["MULTI"], ...reads.map(named), ["EXEC"]])).at(-1));
+  const half = replies.length / 2;
+  return { a: contentIn(type, replies.slice(0, half)), b: contentIn(type, replies.slice(half)) };
 }
 
 /** Servers change a collection's encoding when it grows. So each set of keys has its own length of fields and items. */
@@ -54,73 +75,23 @@ const PADDINGS = [0, 700, 100].map((length) => ".".repeat(length));
 const TEXT = new RegExp(`^[${BLOCK_LETTERS}]+$`);
 const BLOCK = new RegExp([...BLOCK_LETTERS].map((letter) => `${letter}{1,${BLOCK_BYTES}}`).join("|"), "g");
 
-function withoutPadding(reply: unknown): unknown {
-  const text = JSON.stringify(reply).replaceAll(BLOCK, (run) => (run.length === BLOCK_BYTES ? run.charAt(0) : run));
-  return JSON.parse(text.replaceAll(/\.{100,}/g, ""));
+/** Undoes what `inFull` does to keys, fields and texts. */
+function inBrief(reply: unknown, prefix: string): unknown {
+  const text = JSON.stringify(reply).replaceAll(prefix, "");
+  const short = text.replaceAll(BLOCK, (run) => (run.length === BLOCK_BYTES ? run.charAt(0) : run));
+  return JSON.parse(short.replaceAll(/\.{100,}/g, ""));
 }
 
-/** Each command is in ARGV, after the number of its words. */
-const SCRIPT = `local replies, at = {}, 1
-while at <= #ARGV do
-  local last = at + tonumber(ARGV[at])
-  replies[#replies + 1] = redis.call(unpack(ARGV, at + 1, last))
-  at = last + 1
-end
-return replies`;
-
-const SEND_SEVERAL = {
-  MULTI: multi,
-  pipeline,
-  async DISCARD(call: RedisCall, commands: Commands) {
-    for (const words of [["MULTI"], ...commands]) await call(...words);
-    return call("DISCARD");
-  },
-  EVAL(call: RedisCall, commands: Commands, keys: readonly string[]) {
-    const args = commands.flatMap((words) => [String(words.length), ...words]);
-    return call("EVAL", SCRIPT, String(keys.length), ...keys, ...args);
-  },
-};
-
-async function changeWatched(call: RedisCall, key: string, command: readonly string[]) {
-  await call("WATCH", key);
-  const reply = await call(...command);
-  // The command has taken effect, whatever a later error promises.
-  const outcome = await multi(call, [["DEL", `${key}:other`]]).catch((cause: unknown) => {
-    throw isDrillError(cause, "impossible") ? cause : new DrillError("not-settled", `EXEC failed: ${reasonOf(cause)}`);
-  });
-  return [reply, outcome];
-}
-
-const EXPIRY_MS = 5;
-
-/**
- * The server's clock may be wrong, so it is asked whether the key is gone. The answer comes with a write, after which no
- * failover and no clock may bring the key back.
- */
-async function afterExpiry(call: RedisCall, key: string, command: readonly string[]) {
-  await call("PEXPIRE", key, String(EXPIRY_MS));
-  await delay(2 * EXPIRY_MS);
-  const [count, reply] = listOf(
-    await multi(call, [["EXISTS", key], command, ["SET", `${key}:expired`, "", "EX", "1"]]),
-  );
-  if (count !== 0) throw new DrillError("not-settled", "the key has not expired yet");
-  return reply;
-}
-
-async function send(call: RedisCall, key: string, { set, request }: CommandInput<RedisRequest>): Promise<unknown> {
-  const prefix = `${key}:${set}:`;
+async function send(channel: RedisChannel, prefix: string, { set, request }: CommandInput<RedisRequest>) {
   const inFull = (word: string): string => {
-    if (word === "a" || word === "b") return prefix + word;
+    if (word === "a" || word === "b" || word === SCRATCH_KEY) return prefix + word;
     if (TEXT.test(word)) return word.replaceAll(/./g, (letter) => letter.repeat(BLOCK_BYTES));
     return FIELDS.includes(word) ? word + PADDINGS[set % PADDINGS.length] : word;
   };
   const named = (words: Words) => words.map(String).map(inFull);
-  if (request === "probe") return requireNoEviction(call).then(() => null);
-  if ("inspect" in request) return inspect(call, prefix, request.inspect);
-  if ("watch" in request) return changeWatched(call, prefix + request.watch, named(request.command));
-  if ("expire" in request) return afterExpiry(call, prefix + request.expire, named(request.command));
-  if ("through" in request) return SEND_SEVERAL[request.through](call, request.commands.map(named), named(KEYS));
-  return call(...named(request));
+  if (request === "probe") return requireNoEviction(channel).then(() => null);
+  if ("inspect" in request) return inspect(channel, request.inspect, named);
+  return "through" in request ? sendCase(channel, request, named) : channel(...named(request));
 }
 
 /** These errors are answers about the data, which the model never predicts. */
@@ -138,7 +109,9 @@ const errorAsReply =
 
 export const redisCommands: RedisCommands<CommandInput<RedisRequest>, CommandOutput> = {
   operations: Object.fromEntries(REDIS_COMMANDS.map((name) => [name, name])),
-  perform: async (call, key, input) => ({
-    reply: withoutPadding(await send(call, key, input).catch(errorAsReply(input))),
-  }),
+  waitMs: ({ request }) => (typeof request === "object" && "blocked" in request ? BLOCK_MS : 0),
+  async perform(channel, key, input) {
+    const prefix = `${key}:${input.set}:`;
+    return { reply: inBrief(await send(channel, prefix, input).catch(errorAsReply(input)), prefix) };
+  },
 };

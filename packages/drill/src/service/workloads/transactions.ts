@@ -2,10 +2,11 @@
 import type { TransactionInput as In, TransactionOutput as Out } from "../../anomalies/transactions.ts";
 import { type Round, type RoundPlan, type Script, untilAnswered } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
-import { numberOf, textOf } from "../protobuf.ts";
+import type { KeyValue } from "../etcd-messages.ts";
 import type { RedisReply } from "../redis.ts";
 import { type EtcdCommands, listOf, numberIn, type RedisCall, type RedisCommands } from "./client.ts";
-import { get, isUnchanged, KV, put, txn } from "./etcd-requests.ts";
+import { get, isUnchanged, put, txn } from "./etcd-requests.ts";
+import { listByIndex } from "./second-look.ts";
 
 const LISTS = ["x", "y", "z"];
 const CLIENTS = 3;
@@ -71,22 +72,36 @@ async function readsOf(call: RedisCall, key: string, { op, reads, appends }: In)
 
 export const redisTransactions: RedisCommands<In, Out> = {
   operations: { multi: "MULTI", watch: "WATCH", script: "EVAL", read: "LRANGE" },
+  secondLook: {
+    after: "read",
+    by: "LLEN and LINDEX",
+    commandOf: (key, { reads }) => `LRANGE ${key}:${reads[0]} 0 -1`,
+    look: async (call, key, { reads }) => [await listByIndex(call, `${key}:${reads[0]}`)],
+  },
   async perform(call, key, input) {
     const lists = await readsOf(call, key, input);
     return lists ? input.reads.map((_, n) => listOf(lists[n]).map(numberIn)) : "aborted";
   },
 };
 
-const wordsIn = (pair: Buffer | undefined): string[] => (pair ? textOf(pair, KV.value).split(" ") : []);
+const wordsIn = (pair: KeyValue | undefined): string[] => pair?.value.split(" ") ?? [];
 
 /** etcd can't append. So a list is read, and written back on the condition that it has not changed. */
 export const etcdTransactions: EtcdCommands<In, Out> = {
   operations: { txn: "Txn" },
+  secondLook: {
+    after: "read",
+    by: "Range",
+    commandOf: (key, { reads }) => `Txn with Range ${key}:${reads[0]}`,
+    look: async (etcd, key, { reads }) => [
+      wordsIn((await etcd.call("KV/Range", { key: `${key}:${reads[0]}` })).kvs[0]).map(numberIn),
+    ],
+  },
   async perform(etcd, key, { reads, appends }) {
     const keyOf = (list: string): string => `${key}:${list}`;
     const written = [...new Set(appends.map(([list]) => list))];
     const before = written.length > 0 ? (await txn(etcd, written.map(keyOf).map(get))).pairs : [];
-    const conditions = written.map((list, n) => isUnchanged(keyOf(list), numberOf(before[n], KV.modRevision)));
+    const conditions = written.map((list, n) => isUnchanged(keyOf(list), before[n]?.modRevision ?? 0));
     const puts = written.map((list, n) => {
       const values = appends.filter(([name]) => name === list).map(([, value]) => value);
       return put(keyOf(list), [...wordsIn(before[n]), ...values].join(" "));

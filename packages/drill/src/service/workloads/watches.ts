@@ -4,9 +4,9 @@ import type { Change, WatchInput as In, WatchOutput as Out, WatchEvent } from ".
 import type { Round, RoundPlan, Script } from "../../client-workload.ts";
 import { DrillError } from "../../errors.ts";
 import type { EtcdChannel } from "../etcd.ts";
-import { type Fields, fieldOf, fieldsOf, numberOf, textOf } from "../protobuf.ts";
+import type { Event, KeyRange, Request } from "../etcd-messages.ts";
 import { type EtcdCommands, numberIn } from "./client.ts";
-import { COMPACTED, eventsIn, KV, put, revisionOf, txn } from "./etcd-requests.ts";
+import { COMPACTED, eventsIn, put, rangeOf, requireMended, revisionOf, txn } from "./etcd-requests.ts";
 
 const NAMES = ["x", "y", "z"];
 /** Large transactions make a round's history longer than the 1,000 events that a server may send at once. */
@@ -28,11 +28,13 @@ const WATCH_MS = 20_000;
 const OVERDUE_READS = 10;
 const READ_EVERY_MS = 500;
 const REPLAY_SHARE = 0.1;
+const PROGRESS_SHARE = 0.5;
+const PROGRESS_EVERY_MS = 100;
 const DELETE_SHARE = 0.2;
 
 type Scope = (typeof WATCHERS)[number];
 
-export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
+export function planWatches({ random, operations, value }: Round): RoundPlan<In, Out> {
   /** Where replays begin. */
   let first: number | undefined;
   const putOf = (names: readonly string[]): In => ({ op: "put", changes: names.map((name) => [name, value()]) });
@@ -45,7 +47,8 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
   }
   /** Returns the revision to resume from; undefined if the service no longer has it. */
   function* watch(from: number, end: Scope | { until: number }): Script<In, Out, number | undefined> {
-    const outcome = yield { op: "watch", from, ...end };
+    const asksForProgress = operations.includes("progress") && random.chance(PROGRESS_SHARE);
+    const outcome = yield { op: asksForProgress ? "progress" : "watch", from, ...end };
     if (outcome.kind !== "done") return outcome.reason === COMPACTED ? undefined : from;
     return Math.max(from, ...outcome.output.events.map(([revision]) => revision + 1));
   }
@@ -75,56 +78,63 @@ export function planWatches({ random, value }: Round): RoundPlan<In, Out> {
   return { clients: [writer(), writer(), ...WATCHERS.map(watcher), edgeWatcher()], finish: finish() };
 }
 
-/** An Event has its type (1), of which 1 is a deletion, and the KeyValue (2). */
-function eventOf(key: string, event: Buffer): WatchEvent {
-  const pair = fieldOf(event, 2);
-  const value = numberOf(event, 1) === 1 ? null : numberIn(textOf(pair, KV.value));
-  return [numberOf(pair, KV.modRevision), textOf(pair, KV.key).replace(`${key}:`, ""), value];
-}
-
-/** The first key (1) and the end (2), as a range and a watch take them. */
-const rangeOf = (prefix: string): Fields => ({
-  1: prefix,
-  2: prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1),
-});
+const eventOf = (key: string, { kv, isDeletion }: Event): WatchEvent => [
+  kv.modRevision,
+  kv.key.replace(`${key}:`, ""),
+  isDeletion ? null : numberIn(kv.value),
+];
 
 /** Resolves with a revision that the member has long had, and that is beyond `reached`. Rejects when `signal` aborts. */
-async function findOverdue(etcd: EtcdChannel, range: Fields, reached: () => number, signal: AbortSignal) {
+async function findOverdue(etcd: EtcdChannel, range: KeyRange, reached: () => number, signal: AbortSignal) {
   let [awaited, reads] = [0, 0];
   while (reads < OVERDUE_READS) {
     await delay(READ_EVERY_MS, undefined, { signal });
-    // A serializable (7) read shows what this very member has applied.
-    const pairs = fieldsOf(await etcd.call("KV/Range", { ...range, 7: 1 }), 2);
+    // A serializable read shows what this very member has applied.
+    const { kvs } = await etcd.call("KV/Range", { ...range, serializable: true });
     if (awaited > reached()) reads++;
-    else [awaited, reads] = [Math.max(0, ...pairs.map((pair) => numberOf(pair, KV.modRevision))), 0];
+    else [awaited, reads] = [Math.max(0, ...kvs.map(({ modRevision }) => modRevision)), 0];
   }
   return awaited;
 }
 
 /** What a watch has delivered counts also if it then breaks. Only whole replies are taken, and so whole revisions. */
-async function watchEvents(etcd: EtcdChannel, key: string, input: In & { op: "watch" }, timeUp: AbortSignal) {
+async function watchEvents(etcd: EtcdChannel, key: string, input: Extract<In, { from: number }>, timeUp: AbortSignal) {
   const { from, prefix = "", count = Infinity, until = Infinity } = input;
   const range = rangeOf(`${key}:${prefix}`);
   const events: WatchEvent[] = [];
   const reached = (): number => events.at(-1)?.[0] ?? from - 1;
   const end = new AbortController();
   const signal = AbortSignal.any([timeUp, end.signal]);
+  const progress: [revision: number, eventsBefore: number][] = [];
   let silence: Out | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  const askForProgress = (send: (request: Request<"Watch/Watch">) => void): void => {
+    if (input.op !== "progress") return;
+    send({ progressRequest: {} });
+    timer = setInterval(send, PROGRESS_EVERY_MS, { progressRequest: {} });
+  };
+  const output = (): Out => ({ events, ...(progress.length > 0 && { progress }) });
   const giveUp = (overdue: number): void => {
     silence = { events: [...events], overdue };
     end.abort();
   };
   findOverdue(etcd, range, reached, signal).then(giveUp, () => {});
   try {
-    for await (const reply of etcd.stream("Watch/Watch", { 1: { ...range, 3: from } }, signal)) {
+    const createRequest = { ...range, startRevision: from };
+    for await (const reply of etcd.stream("Watch/Watch", { createRequest }, signal, askForProgress)) {
       events.push(...eventsIn(reply).map((event) => eventOf(key, event)));
-      if (events.length >= count || reached() >= until) return { events };
+      if (events.length >= count || reached() >= until) return output();
+      if (reply.created || reply.events.length > 0) continue;
+      // Of the notifications between two events, the last one promises the most.
+      if (progress.at(-1)?.[1] === events.length) progress.pop();
+      progress.push([revisionOf(reply), events.length]);
     }
     throw new DrillError("not-settled", "the watch ended");
   } catch (error) {
-    if (silence || events.length > 0) return silence ?? { events };
+    if (silence || events.length > 0) return silence ?? output();
     throw signal.aborted ? new DrillError("not-settled", "the watch delivered nothing") : error;
   } finally {
+    clearInterval(timer);
     end.abort();
   }
 }
@@ -136,17 +146,18 @@ async function write(etcd: EtcdChannel, key: string, changes: readonly Change[])
     const puts = changes.map(([each, itsValue]) => put(`${key}:${each}`, String(itsValue)));
     return (await txn(etcd, puts)).revision;
   }
-  if (value !== null) return revisionOf(await etcd.call("KV/Put", { 1: `${key}:${name}`, 2: String(value) }));
-  const reply = await etcd.call("KV/DeleteRange", { 1: `${key}:${name}` });
-  return numberOf(reply, 2) > 0 ? revisionOf(reply) : undefined;
+  if (value !== null) return revisionOf(await etcd.call("KV/Put", { key: `${key}:${name}`, value: String(value) }));
+  const reply = await etcd.call("KV/DeleteRange", { key: `${key}:${name}` });
+  return reply.deleted > 0 ? revisionOf(reply) : undefined;
 }
 
 export const etcdWatches: EtcdCommands<In, Out> = {
-  operations: { watch: "Watch", put: "Put", delete: "DeleteRange" },
-  waitMs: ({ op }) => (op === "watch" ? WATCH_MS : 0),
-  movesOnAfter: ({ op }) => op === "watch",
+  operations: { watch: "Watch", progress: "progress notifications", put: "Put", delete: "DeleteRange" },
+  waitMs: (input) => ("from" in input ? WATCH_MS : 0),
+  movesOnAfter: (input) => "from" in input,
   async perform(etcd, key, input, signal) {
-    if (input.op === "watch") return watchEvents(etcd, key, input, signal);
+    if (input.op === "progress") await requireMended(etcd, 15220);
+    if ("from" in input) return watchEvents(etcd, key, input, signal);
     const revision = await write(etcd, key, input.changes);
     return { events: revision === undefined ? [] : input.changes.map((change): WatchEvent => [revision, ...change]) };
   },

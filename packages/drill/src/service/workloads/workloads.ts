@@ -1,11 +1,12 @@
 /** The workloads of each protocol. A row has a generator, the commands that its clients send, and a checker. */
 
 import type { WorkloadOperation } from "../../anomalies/anomaly.ts";
-import { checkCommands, commandText } from "../../anomalies/commands.ts";
+import { type CommandOutput, checkCommands, commandText } from "../../anomalies/commands.ts";
 import { checkIncrements } from "../../anomalies/increments.ts";
 import { checkLocks, type LockInput, type LockOutput } from "../../anomalies/locks.ts";
 import { checkPipelines } from "../../anomalies/pipelines.ts";
 import { checkQueue, type QueueInput, type QueueOutput } from "../../anomalies/queue.ts";
+import { withSecondLook } from "../../anomalies/second-look.ts";
 import { checkTransactions, type TransactionInput, type TransactionOutput } from "../../anomalies/transactions.ts";
 import { checkWatches, type WatchInput, type WatchOutput } from "../../anomalies/watch.ts";
 import type { DrillWorkload, WorkloadInput } from "../../client-workload.ts";
@@ -13,17 +14,26 @@ import { DrillError } from "../../errors.ts";
 import type { Access } from "../../plugin.ts";
 import { reasonOf } from "../../wait.ts";
 import type { ServiceWorkload } from "../client.ts";
-import { type Commands, type Endpoint, type RedisCall, workloadClient } from "./client.ts";
+import {
+  type Commands,
+  type Dial,
+  type Endpoint,
+  type RedisCall,
+  type RedisChannel,
+  workloadClient,
+} from "./client.ts";
 import { planCommands } from "./commands.ts";
+import { COMPACTION_CHECKS, etcdCompactions, planCompactions } from "./compactions.ts";
 import { etcdCounters, planCounters, redisCounters } from "./counters.ts";
 import { type EtcdOptions, etcdEndpoint, moduleEndpoint } from "./endpoints.ts";
+import { ETCD_COMMANDS, etcdModel } from "./etcd-cases.ts";
 import { etcdCommands } from "./etcd-commands.ts";
-import { ETCD_COMMANDS, etcdModel } from "./etcd-model.ts";
 import { etcdLocks, planLocks, redisLocks } from "./locks.ts";
 import { planPipelines, redisPipelines } from "./pipelines.ts";
 import { planQueue, redisLists, redisStreams } from "./queues.ts";
 import { redisCommands } from "./redis-commands.ts";
 import { REDIS_COMMANDS, redisModel } from "./redis-model.ts";
+import { lookingTwice } from "./second-look.ts";
 import { etcdTransactions, planTransactions, redisTransactions } from "./transactions.ts";
 import { etcdWatches, planWatches } from "./watches.ts";
 
@@ -36,10 +46,12 @@ const rowsAt =
     commands: Commands<Channel, In, Out>,
     rest: Omit<DrillWorkload<In, Out>, "operations" | "connect">,
   ): DrillWorkload => {
-    const workload: DrillWorkload<In, Out> = {
+    const sent = lookingTwice(commands);
+    const workload = {
       ...rest,
+      ...(commands.secondLook && { check: withSecondLook(rest.check) }),
       operations: commands.operations,
-      connect: (access, number) => workloadClient(endpoint, commands, access, number),
+      connect: (access: Access, number: number) => workloadClient(endpoint, sent, access, number),
     };
     return workload as unknown as DrillWorkload;
   };
@@ -51,9 +63,16 @@ const hasItem = ({ input, output }: WorkloadOperation<QueueInput, QueueOutput>):
 const isGranted = ({ input, output }: WorkloadOperation<LockInput, LockOutput>): boolean =>
   !("holder" in input) || input.op === "release" || output?.holder === input.holder;
 const hasEvents = ({ output }: WorkloadOperation<WatchInput, WatchOutput>): boolean => (output?.events.length ?? 0) > 0;
+const isDecisive = ({ output }: { readonly output?: CommandOutput | undefined }): boolean => !output?.isMoot;
 
 /** Many kinds of command need many operations, and old data needs a round that outlasts the default plan. */
-const COMMANDS = { isFrequent: true, roundMs: 180_000, check: checkCommands, describe: commandText };
+const COMMANDS = {
+  isFrequent: true,
+  roundMs: 180_000,
+  isTelling: isDecisive,
+  check: checkCommands,
+  describe: commandText,
+};
 
 export interface Promises {
   /** Set if no read need be current. Only transactions are then checked, and not against real time. */
@@ -82,7 +101,7 @@ export interface RedisOptions extends Promises, Endpoint<RedisCall> {
 const REDIS_SKEW_MS = 2000;
 /** These errors will come again. A script that fails, or runs out of memory, may also have done a part of its work. */
 const REJECTED =
-  /^(NOPERM|OOM|CROSSSLOT|ERR .*(unknown|unsupported|not supported|not allowed|disabled|syntax|script|timeout is not))/i;
+  /^(NOPERM|OOM|CROSSSLOT|ERR .*(unknown|unsupported|not supported|not allowed|disabled|syntax|wrong number of arg|script|timeout is not))/i;
 const TRANSIENT = /READONLY|NOREPLICAS|MISCONF|LOADING/;
 
 const namingRejections =
@@ -94,13 +113,23 @@ const namingRejections =
       throw new DrillError("impossible", `${words[0]} is refused: ${reason.split(", with args")[0]}`);
     });
 
+async function openRedis(endpoint: Endpoint<RedisCall>, access: Access, dial: Dial) {
+  const link = await endpoint.open(access, dial);
+  const others = new Map<string, RedisCall>();
+  const other = async (purpose: string): Promise<RedisCall> => {
+    const known = others.get(purpose);
+    if (known) return known;
+    const { member, channel } = await endpoint.open(access, dial);
+    if (member !== link.member) throw new DrillError("not-settled", `${member} leads by now`);
+    others.set(purpose, namingRejections(channel));
+    return other(purpose);
+  };
+  return { ...link, channel: Object.assign(namingRejections(link.channel), { other }) };
+}
+
 /** The workloads for a service that speaks Redis' protocol. */
 export function redisWorkloads(options: RedisOptions): Workloads {
-  const row = rowsAt<RedisCall>({
-    ...options,
-    open: (access, dial) =>
-      options.open(access, dial).then((link) => ({ ...link, channel: namingRejections(link.channel) })),
-  });
+  const row = rowsAt<RedisChannel>({ ...options, open: (access, dial) => openRedis(options, access, dial) });
   return {
     transactions: row(redisTransactions, {
       optional: ["multi", "watch", "script"],
@@ -142,6 +171,8 @@ export function redisWorkloads(options: RedisOptions): Workloads {
 export interface EtcdWorkloadOptions extends Promises, EtcdOptions {
   /** Set if a renewal of a lease holds through a failover. In etcd it does not: only the leader learns of it. */
   readonly replicatesRenewals?: boolean;
+  /** Lets the drill compact and defragment any store. Default: only one on the embedded cluster without others' keys. */
+  readonly allowCompaction?: boolean | undefined;
 }
 
 /** The workloads for a service that speaks etcd's protocol. Its leases must not depend on the time of day. */
@@ -162,12 +193,24 @@ export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
         plan: planLocks,
         check: (history) => checkLocks(history),
       }),
-      watches: row(etcdWatches, { isTelling: hasEvents, plan: planWatches, check: checkWatches }),
+      watches: row(etcdWatches, {
+        optional: ["progress"],
+        isTelling: hasEvents,
+        plan: planWatches,
+        check: checkWatches,
+      }),
       commands: row(etcdCommands, {
         ...COMMANDS,
         optional: ETCD_COMMANDS,
         leftOut: options.replicatesRenewals ? {} : { LeaseTimeToLive: "etcd's leader answers it without a quorum" },
         plan: (round) => planCommands(etcdModel, round),
+      }),
+      compactions: row(etcdCompactions(options.allowCompaction === true), {
+        ...COMMANDS,
+        optional: COMPACTION_CHECKS,
+        whyNotRun: ({ isEmbedded }) =>
+          isEmbedded || options.allowCompaction ? undefined : "on a real cluster, they need allowCompaction",
+        plan: (round) => planCompactions(round, () => performance.now()),
       }),
     }),
   };

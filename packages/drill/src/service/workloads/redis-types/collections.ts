@@ -1,5 +1,5 @@
-/** Commands on lists, hashes, sets and sorted sets. */
-import { type Draw, type Rows, store } from "./draw.ts";
+/** Commands on lists, hashes and sets. */
+import { type Draw, exists, type Key, type Rows, store } from "./draw.ts";
 
 /** The fields of a hash, the scores of a sorted set, or the members of a set, each with 1. */
 export type Numbers = Record<string, number>;
@@ -7,12 +7,17 @@ export type Numbers = Record<string, number>;
 /** More elements than servers keep in one node of a tree, or in their compact encoding. */
 const MANY = Array.from({ length: 300 }, (_, n) => `m${n}`);
 const MANY_SHARE = 0.15;
+const ENDS = ["LEFT", "RIGHT"];
 
 /** Mostly one field, and sometimes hundreds. */
-const drawFields = ({ field, random }: Draw<unknown>): string[] =>
+export const drawFields = ({ field, random }: Draw<unknown>): string[] =>
   random.chance(MANY_SHARE) ? MANY.slice(random.int(MANY.length / 2)) : [field];
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+export const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+
+/** The keys from which a command computes what it stores at `key`, which may be one of them. */
+export const drawSources = ({ key, other, random }: Draw<unknown>): Key[] =>
+  random.pick([[other], [key, other], [other, key]]);
 
 export const lists: Rows<string[]> = {
   LPUSH: ({ key, value, field, number }) => [["LPUSH", key, field, number], value.unshift(String(number), field)],
@@ -44,6 +49,31 @@ export const lists: Rows<string[]> = {
     values[other].unshift(...moved);
     return [["RPOPLPUSH", key, other], moved[0] ?? null];
   },
+  LMOVE({ values, key, other, value, random }) {
+    const [target, from, to] = [random.pick([key, other, other]), random.pick(ENDS), random.pick(ENDS)];
+    const moved = value.splice(from === "LEFT" ? 0 : -1, 1);
+    values[target].splice(to === "LEFT" ? 0 : Infinity, 0, ...moved);
+    return [["LMOVE", key, target, from, to], moved[0] ?? null];
+  },
+  RPUSHX: ({ key, value, field }) => [["RPUSHX", key, field], exists(value) ? value.push(field) : 0],
+  LMPOP({ values, key, other, random }) {
+    const [source, count] = [exists(values[key]) ? key : other, 1 + random.int(3)];
+    const popped = values[source].splice(0, count);
+    return [["LMPOP", 2, key, other, "LEFT", "COUNT", count], popped.length > 0 ? [source, popped] : null];
+  },
+  LPOS({ key, value, field }) {
+    const at = value.lastIndexOf(field);
+    return [["LPOS", key, field, "RANK", -1], at < 0 ? null : at];
+  },
+  LINDEX({ key, value, random }) {
+    const at = random.int(2 * value.length + 2) - value.length - 1;
+    return [["LINDEX", key, at], value.at(at) ?? null];
+  },
+  SORT(draw) {
+    // Redis sorts by bytes if it stores the result, and else by the locale.
+    store(draw, draw.other, draw.value.toSorted());
+    return [["SORT", draw.key, "ALPHA", "STORE", draw.other], draw.value.length];
+  },
   LTRIM({ values, key, value, random }) {
     const [start, stop] = [random.int(2), 2 + random.int(Math.max(6, value.length))];
     values[key] = value.slice(start, stop + 1);
@@ -52,21 +82,21 @@ export const lists: Rows<string[]> = {
 };
 
 /** Each returns how many fields it has added or removed. */
-function add(numbers: Numbers, field: string, number: number): number {
+export function add(numbers: Numbers, field: string, number: number): number {
   const isNew = !(field in numbers);
   numbers[field] = number;
   return Number(isNew);
 }
-const remove = (numbers: Numbers, field: string): number => Number(field in numbers && delete numbers[field]);
+export const remove = (numbers: Numbers, field: string): number => Number(field in numbers && delete numbers[field]);
 
-const removing =
+export const removing =
   (name: string): Rows<Numbers>[string] =>
   (draw) => {
     const fields = [...drawFields(draw), "j"];
     return [[name, draw.key, ...fields], sum(fields.map((field) => remove(draw.value, field)))];
   };
 
-function increment({ value, field, number }: Draw<Numbers>): number {
+export function increment({ value, field, number }: Draw<Numbers>): number {
   value[field] = (value[field] ?? 0) + number;
   return value[field];
 }
@@ -79,8 +109,24 @@ export const hashes: Rows<Numbers> = {
     return [["HSET", key, ...fields.flatMap((field) => [field, number])], added];
   },
   HINCRBY: (draw) => [["HINCRBY", draw.key, draw.field, draw.number], increment(draw)],
+  HSETNX: ({ key, value, field, number }) => [
+    ["HSETNX", key, field, number],
+    add(value, field, value[field] ?? number),
+  ],
+  HGET: ({ key, value, field }) => [["HGET", key, field], value[field]?.toString() ?? null],
   HDEL: removing("HDEL"),
 };
+
+const storing =
+  (name: string, isKept: (isIn: readonly boolean[]) => boolean): Rows<Numbers>[string] =>
+  (draw) => {
+    const { values, key } = draw;
+    const sources = drawSources(draw);
+    const all = Object.keys({ ...values.a, ...values.b });
+    const members = all.filter((member) => isKept(sources.map((source) => member in values[source])));
+    store(draw, key, Object.fromEntries(members.map((member) => [member, 1])));
+    return [[name, key, ...sources], members.length];
+  };
 
 export const sets: Rows<Numbers> = {
   SADD(draw) {
@@ -88,53 +134,13 @@ export const sets: Rows<Numbers> = {
     return [["SADD", draw.key, ...members], sum(members.map((member) => add(draw.value, member, 1)))];
   },
   SREM: removing("SREM"),
-  SMOVE({ values, key, other, value, field }) {
-    const count = remove(value, field);
-    if (count > 0) add(values[other], field, 1);
-    return [["SMOVE", key, other, field], count];
+  SISMEMBER: ({ key, value, field }) => [["SISMEMBER", key, field], Number(field in value)],
+  SMOVE({ values, key, other, value, field, random }) {
+    const [target, count] = [random.pick([key, other, other]), remove(value, field)];
+    if (count > 0) add(values[target], field, 1);
+    return [["SMOVE", key, target, field], count];
   },
-  SUNIONSTORE(draw) {
-    const union = { ...draw.values.a, ...draw.values.b };
-    store(draw, draw.key, union);
-    return [["SUNIONSTORE", draw.key, "a", "b"], Object.keys(union).length];
-  },
-};
-
-const byScore = (scores: Numbers): [member: string, score: number][] =>
-  Object.entries(scores).sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1));
-
-/** The members up to one of the scores, as a queue of delayed jobs or a sliding window asks for them. */
-function drawDue({ value, random }: Draw<Numbers>): [max: string, members: string[]] {
-  const [max, isOpen] = [random.pick([0, ...Object.values(value)]), random.chance(0.5)];
-  const due = byScore(value).filter(([, score]) => (isOpen ? score < max : score <= max));
-  return [`${isOpen ? "(" : ""}${max}`, due.map(([member]) => member)];
-}
-
-export const sortedSets: Rows<Numbers> = {
-  ZADD(draw) {
-    const { key, value, number, random } = draw;
-    const options = random.pick([[], [], ["NX"], ["XX"]]);
-    const pairs = drawFields(draw).map((field) => [random.pick([number, 1, -1 - random.int(99)]), field] as const);
-    const taken = pairs.filter(([, field]) => options[0] !== (field in value ? "NX" : "XX"));
-    return [["ZADD", key, ...options, ...pairs.flat()], sum(taken.map(([score, field]) => add(value, field, score)))];
-  },
-  ZRANK({ key, value, field, random }) {
-    const member = random.pick([field, ...Object.keys(value)]);
-    return [["ZRANK", key, member], member in value ? byScore(value).findIndex(([each]) => each === member) : null];
-  },
-  ZRANGEBYSCORE(draw) {
-    const [max, members] = drawDue(draw);
-    return [["ZRANGEBYSCORE", draw.key, "-inf", max], members];
-  },
-  ZREMRANGEBYSCORE(draw) {
-    const [max, members] = drawDue(draw);
-    return [["ZREMRANGEBYSCORE", draw.key, "-inf", max], sum(members.map((member) => remove(draw.value, member)))];
-  },
-  ZINCRBY: (draw) => [["ZINCRBY", draw.key, draw.number, draw.field], String(increment(draw))],
-  ZREM: removing("ZREM"),
-  ZPOPMIN({ key, value }) {
-    const [lowest] = byScore(value);
-    if (lowest) remove(value, lowest[0]);
-    return [["ZPOPMIN", key], lowest?.map(String) ?? []];
-  },
+  SUNIONSTORE: storing("SUNIONSTORE", (isIn) => isIn.includes(true)),
+  SINTERSTORE: storing("SINTERSTORE", (isIn) => !isIn.includes(false)),
+  SDIFFSTORE: storing("SDIFFSTORE", (isIn) => isIn.lastIndexOf(true) === 0),
 };

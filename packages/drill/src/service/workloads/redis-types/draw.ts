@@ -4,6 +4,8 @@ import type { Prediction } from "../commands.ts";
 
 export const KEYS = ["a", "b"] as const;
 export type Key = (typeof KEYS)[number];
+/** Holds a value of another type for a moment. It is never read. */
+export const SCRATCH_KEY = "c";
 export const FIELDS = ["f", "g", "h", "i"];
 
 /** Times to live are multiples of this, so neither the drill's length nor a wrong clock changes them. */
@@ -24,6 +26,8 @@ export interface Draw<Value> extends Keys<Value> {
   readonly other: Key;
   readonly value: Value;
   readonly empty: Value;
+  /** What TYPE calls a key that exists. */
+  readonly typeName: string;
   readonly field: string;
   readonly number: number;
   readonly ttl: number;

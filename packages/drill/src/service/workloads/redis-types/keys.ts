@@ -1,5 +1,17 @@
 /** Commands on keys of any type. */
-import { exists, type Rows, secondsOf, store } from "./draw.ts";
+import { type Draw, exists, type Rows, secondsOf, store } from "./draw.ts";
+
+const removing =
+  (name: string, ...args: readonly number[]): Rows<unknown>[string] =>
+  (draw) => {
+    store(draw, draw.key, draw.empty);
+    return [[name, draw.key, ...args], Number(exists(draw.value))];
+  };
+
+function move(draw: Draw<unknown>): void {
+  store(draw, draw.other, draw.value, draw.ttls[draw.key]);
+  store(draw, draw.key, draw.empty);
+}
 
 export const anyType: Rows<unknown> = {
   EXPIRE({ ttls, key, value, ttl }) {
@@ -11,20 +23,40 @@ export const anyType: Rows<unknown> = {
     ttls[key] = 0;
     return [["PERSIST", key], Number(hadTtl)];
   },
-  DEL(draw) {
-    store(draw, draw.key, draw.empty);
-    return [["DEL", draw.key], Number(exists(draw.value))];
+  "EXPIRE with a condition"({ ttls, key, value, ttl, random }) {
+    const [old, condition] = [ttls[key], random.pick(["NX", "XX", "GT", "LT"] as const)];
+    // Of two times of as many units, the later command's is the later, but only by the server's clock.
+    if (old === ttl) return undefined;
+    const holds = { NX: old === 0, XX: old > 0, GT: old > 0 && ttl > old, LT: old === 0 || ttl < old }[condition];
+    if (holds) ttls[key] = ttl;
+    return [["EXPIRE", key, secondsOf(ttl), condition], Number(holds && exists(value))];
   },
+  EXPIREAT: removing("EXPIREAT", 1),
+  DEL: removing("DEL"),
+  UNLINK: removing("UNLINK"),
+  EXISTS: ({ values, key, other }) => [
+    ["EXISTS", key, other, key],
+    2 * Number(exists(values[key])) + Number(exists(values[other])),
+  ],
+  TYPE: ({ key, value, typeName }) => [["TYPE", key], exists(value) ? typeName : "none"],
   RENAME(draw) {
-    const { key, other, value } = draw;
+    const { key, value, random } = draw;
     if (!exists(value)) return undefined;
-    store(draw, other, value, draw.ttls[key]);
-    store(draw, key, draw.empty);
-    return [["RENAME", key, other], "OK"];
+    if (random.chance(0.1)) return [["RENAME", key, key], "OK"];
+    move(draw);
+    return [["RENAME", key, draw.other], "OK"];
+  },
+  RENAMENX(draw) {
+    if (!exists(draw.value)) return undefined;
+    const isFree = !exists(draw.values[draw.other]);
+    if (isFree) move(draw);
+    return [["RENAMENX", draw.key, draw.other], Number(isFree)];
   },
   COPY(draw) {
-    const { key, other, value } = draw;
-    if (exists(value)) store(draw, other, value, draw.ttls[key]);
-    return [["COPY", key, other, "REPLACE"], Number(exists(value))];
+    const { key, other, value, random } = draw;
+    const options = random.chance(0.7) ? ["REPLACE"] : [];
+    const isCopied = exists(value) && (options.length > 0 || !exists(draw.values[other]));
+    if (isCopied) store(draw, other, value, draw.ttls[key]);
+    return [["COPY", key, other, ...options], Number(isCopied)];
   },
 };

@@ -2,7 +2,7 @@
 import { ANY } from "../../../anomalies/commands.ts";
 import { type Draw, type Rows, store } from "./draw.ts";
 
-interface Stream {
+export interface Stream {
   entries: number[];
   lastDelivered: number;
   pending: { readonly entry: number; consumer: string; deliveries: number }[];
@@ -11,11 +11,11 @@ interface Stream {
 /** Only XGROUP creates one, so each has the group. */
 export type MaybeStream = Stream | Record<string, never>;
 
-const GROUP = "group";
+export const GROUP = "group";
 const CONSUMERS = ["first", "second"];
-const MAX_LISTED = 100;
+export const MAX_LISTED = 100;
 
-const idOf = (entry: number): string => `${entry}-1`;
+export const idOf = (entry: number): string => `${entry}-1`;
 export const entriesOf = (entries: readonly number[] = []) => entries.map((entry) => [idOf(entry), ["n", `${entry}`]]);
 
 const ifCreated =
@@ -29,6 +29,21 @@ function keep(stream: Stream, entries: number[]): number {
   stream.entries = entries;
   return removed;
 }
+
+/** Returns the next entries of the group. Without a consumer, they do not become pending. */
+export function deliver(stream: Stream, count: number, consumer: string | undefined): number[] {
+  const taken = stream.entries.filter((entry) => entry > stream.lastDelivered).slice(0, count);
+  stream.lastDelivered = taken.at(-1) ?? stream.lastDelivered;
+  if (consumer) stream.pending.push(...taken.map((entry) => ({ entry, consumer, deliveries: 1 })));
+  return taken;
+}
+
+const pendingRows = (pending: Stream["pending"]) =>
+  pending.slice(0, MAX_LISTED).map(({ entry, consumer, deliveries }) => [idOf(entry), consumer, ANY, deliveries]);
+
+/** What XINFO GROUPS and XPENDING show. */
+export const groupOf = ({ entries, lastDelivered, pending }: MaybeStream) =>
+  entries && { lastDelivered: lastDelivered ? idOf(lastDelivered) : "0-0", pending: pendingRows(pending) };
 
 export const streams: Rows<MaybeStream> = {
   XGROUP(draw) {
@@ -55,11 +70,23 @@ export const streams: Rows<MaybeStream> = {
   }),
   XREADGROUP: ifCreated(({ key, value, random }) => {
     const [consumer, count] = [random.pick(CONSUMERS), 1 + random.int(3)];
-    const taken = value.entries.filter((entry) => entry > value.lastDelivered).slice(0, count);
-    value.lastDelivered = taken.at(-1) ?? value.lastDelivered;
-    value.pending.push(...taken.map((entry) => ({ entry, consumer, deliveries: 1 })));
-    const words = ["XREADGROUP", "GROUP", GROUP, consumer, "COUNT", count, "STREAMS", key, ">"];
-    return [words, taken.length > 0 ? [[ANY, entriesOf(taken)]] : null];
+    const options = random.chance(0.2) ? ["NOACK"] : [];
+    const taken = deliver(value, count, options.length > 0 ? undefined : consumer);
+    const words = ["XREADGROUP", "GROUP", GROUP, consumer, "COUNT", count, ...options, "STREAMS", key, ">"];
+    return [words, taken.length > 0 ? [[key, entriesOf(taken)]] : null];
+  }),
+  XTRIM: ifCreated(({ key, value, random }) => {
+    const length = random.int(value.entries.length + 2);
+    return [["XTRIM", key, "MAXLEN", length], keep(value, length === 0 ? [] : value.entries.slice(-length))];
+  }),
+  XREVRANGE: ifCreated(({ key, value }) => [
+    ["XREVRANGE", key, "+", "-", "COUNT", 2],
+    entriesOf(value.entries.slice(-2).reverse()),
+  ]),
+  "XGROUP DELCONSUMER": ifCreated(({ key, value, random }) => {
+    const [consumer, before] = [random.pick(CONSUMERS), value.pending.length];
+    value.pending = value.pending.filter((each) => each.consumer !== consumer);
+    return [["XGROUP", "DELCONSUMER", key, GROUP, consumer], before - value.pending.length];
   }),
   XACK: ifCreated(({ key, value: { pending, lastDelivered }, random }) => {
     const entry = random.pick([lastDelivered, ...pending.map((each) => each.entry)]);
@@ -72,13 +99,14 @@ export const streams: Rows<MaybeStream> = {
     if (claimable.length === 0) return undefined;
     const claimed = random.pick(claimable);
     claimed.consumer = random.pick(CONSUMERS);
+    const words = ["XCLAIM", key, GROUP, claimed.consumer, 0, idOf(claimed.entry)];
+    if (random.chance(0.3)) return [[...words, "JUSTID"], [idOf(claimed.entry)]];
     claimed.deliveries++;
-    return [["XCLAIM", key, GROUP, claimed.consumer, 0, idOf(claimed.entry)], entriesOf([claimed.entry])];
+    return [words, entriesOf([claimed.entry])];
   }),
   XPENDING: ifCreated(({ key, value, random }) => {
     const only = random.chance(0.5) ? [random.pick(CONSUMERS)] : [];
-    const listed = value.pending.filter(({ consumer }) => only.every((each) => each === consumer)).slice(0, MAX_LISTED);
-    const rows = listed.map(({ entry, consumer, deliveries }) => [idOf(entry), consumer, ANY, deliveries]);
+    const rows = pendingRows(value.pending.filter(({ consumer }) => only.every((each) => each === consumer)));
     return [["XPENDING", key, GROUP, "-", "+", MAX_LISTED, ...only], rows];
   }),
 };

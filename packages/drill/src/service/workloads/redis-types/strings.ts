@@ -17,6 +17,27 @@ export const strings: Rows<string> = {
     store(draw, draw.key, String(draw.number));
     return [["GETSET", draw.key, draw.number], draw.value || null];
   },
+  "SET with GET"(draw) {
+    const { key, value, number, ttls, random } = draw;
+    const options = random.pick([[], ["XX"], ["KEEPTTL"]]);
+    if (value || options[0] !== "XX") store(draw, key, String(number), options[0] === "KEEPTTL" ? ttls[key] : 0);
+    return [["SET", key, number, ...options, "GET"], value || null];
+  },
+  SETNX({ values, key, value, number }) {
+    values[key] ||= String(number);
+    return [["SETNX", key, number], Number(!value)];
+  },
+  SETEX(draw) {
+    store(draw, draw.key, String(draw.number), draw.ttl);
+    return [["SETEX", draw.key, secondsOf(draw.ttl), draw.number], "OK"];
+  },
+  GETEX(draw) {
+    const { key, value, ttl, ttls, random } = draw;
+    const options = random.pick([[], ["PERSIST"], ["EX", secondsOf(ttl)], ["EXAT", 1]]);
+    if (options[0] === "EXAT") store(draw, key, "");
+    else if (options[0]) ttls[key] = options[0] === "EX" ? ttl : 0;
+    return [["GETEX", key, ...options], value || null];
+  },
   INCRBY({ values, key, value, number }) {
     values[key] = String(Number(value) + number);
     return [["INCRBY", key, number], Number(values[key])];
