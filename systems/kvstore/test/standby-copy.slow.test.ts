@@ -137,6 +137,18 @@ test("a partial survey lists the members that answer, also those with data, and 
   expect(survey).toMatchObject({ members: [{ id: "kvstore-0", shard: 0 }], missing: ["shard 1 does not answer"] });
 });
 
+test("a member of a standby does not count as occupied while it copies its empty primary", async () => {
+  await using store = await ShardedStore.create({ shards: 1, firstLoad: { isAwaited: true, isStandby: true } });
+  const member = await store.primary(0);
+  const kind = async () => JSON.parse(String(await callOn(member, "ARCHIVE", "STANDBY"))).kind;
+  // A founder has no data id at first.
+  await until(() => member.replica.log.dataId !== undefined, "the group to be founded");
+  expect(await kind()).toBe("waiting");
+  const isRestoring = vi.spyOn(member.replica.store, "isRestoring", "get").mockReturnValue(true);
+  expect(await kind()).toBe("starting");
+  isRestoring.mockRestore();
+});
+
 const KEYS = Array.from({ length: 40 }, (_, i) => `key-${i}`);
 
 /** The logs of a store that gets shards, and is resharded twice. Each key grows by a byte with each write. */

@@ -11,6 +11,7 @@ import type { LogEntry } from "@coracle/backup/archive";
 import type { InstallJob, ShardFacts, StagedCopy, StandbyCopies, StandbyCopy } from "@coracle/backup/member";
 import { replaceFile } from "@coracle/base/files";
 import { dataFileIn } from "@coracle/base/lmdb";
+import { ReaderError } from "@coracle/base/readers";
 import type { Position } from "@coracle/lease-log";
 import { isOfNewerVersion, messageOf, systemCode } from "../../errors.ts";
 import { createDiskGuard, type DiskGuard } from "../../store/disk-guard.ts";
@@ -184,6 +185,8 @@ async function translating<T>(work: () => Promise<T>): Promise<T> {
   } catch (cause) {
     if (cause instanceof BackupError) throw cause;
     if (isOfNewerVersion(cause)) throw newerRelease(cause);
+    // A scrub has held its view of the data for too long. The copy is not at fault.
+    if (cause instanceof ReaderError) throw new BackupError("unavailable", cause.message, { cause });
     const code = systemCode(cause);
     if (code === "disk-full" || code === "ENOSPC") throw fullDisk(cause);
     if (code === "damaged" || code === "bad-snapshot") throw new BackupError("damaged", messageOf(cause), { cause });
