@@ -1,4 +1,4 @@
-/** Waits until every member of a standby has a copy. */
+/** Waits until every member of a standby has a copy, and has applied the archived log to it. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { StandbyStatus } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
@@ -6,10 +6,12 @@ import { askStandby } from "../backups/agent.ts";
 import type { AgentPlan } from "../backups/install.ts";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
+import { ageText } from "../integrity/status.ts";
 import { throttled } from "../progress.ts";
 import { type WaitOptions, waitUntilServing } from "../wait.ts";
 
-const POLL_MS = 250;
+const POLL_MS = 500;
+const CAUGHT_UP_MS = 5000;
 /** A new pod's network and permissions may lag, and so may its members. */
 const STOPPED_GRACE_MS = 15_000;
 
@@ -19,11 +21,15 @@ export async function waitForCopies(plan: AgentPlan, options: WaitOptions): Prom
   await waitUntilServing({ ...plan.own, system: { ...system, name: agentName(system) } }, async () => {}, options);
   const report = throttled(options.report);
   let [advancedAt, runningAt, mostLoaded] = [performance.now(), performance.now(), 0];
+  let copiedAtMs: number | undefined;
   for (; ; await delay(POLL_MS)) {
     const answer = await askStandby(plan).catch((error: unknown) => `The agent can't be asked: ${messageOf(error)}.`);
     if (answer === undefined) return false;
     const status = typeof answer === "string" ? undefined : answer;
-    if (status && hasAllCopies(status)) return true;
+    if (status && hasAllCopies(status)) {
+      copiedAtMs ??= status.nowMs;
+      if (hasCaughtUp(status, copiedAtMs)) return true;
+    }
     const now = performance.now();
     const loaded = status ? loadedOf(status) : 0;
     if (loaded > mostLoaded) [advancedAt, mostLoaded] = [now, loaded];
@@ -42,16 +48,21 @@ const hasAllCopies = ({ state, isSourceSilent, members }: StandbyStatus): boolea
   ["following", "promoting"].includes(state) ||
   (state === "stalled" && isSourceSilent && members.every(({ index }) => index !== null));
 
+/** A fresh copy is as old as its base backup. The goal is a fixed moment, so a busy source can't prolong the wait. */
+const hasCaughtUp = ({ state, completeAtMs, isSourceIdle }: StandbyStatus, copiedAtMs: number): boolean =>
+  state !== "following" || isSourceIdle || (completeAtMs ?? 0) >= copiedAtMs - CAUGHT_UP_MS;
+
 const loadedOf = ({ members }: StandbyStatus): number =>
   members.reduce((sum, { index, loadedShare }) => sum + (index === null ? (loadedShare ?? 0) : 1 + index), 0);
 
 /** The agent's problems include a sentence about each member that is only on its way. */
 const ON_ITS_WAY = /^\S+ (has no copy yet|loads a base backup|opens its copy)\.$/;
 
-function pendingText({ members, problems }: StandbyStatus): string {
+function pendingText({ members, problems, lagMs }: StandbyStatus): string {
   const shares = members.flatMap(({ loadedShare }) => loadedShare ?? []);
   const loaded = shares.length > 0 ? `; the slowest has loaded ${Math.floor(100 * Math.min(...shares))}%` : "";
   const copies = `${members.filter(({ index }) => index !== null).length} of ${members.length} members have a copy`;
-  const progress = members.length > 0 ? `${copies}${loaded}.` : "It looks for its members.";
+  const behind = lagMs === null ? "" : `, ${ageText(lagMs)} behind`;
+  const progress = members.length > 0 ? `${copies}${behind}${loaded}.` : "It looks for its members.";
   return [progress, ...problems.filter((problem) => !ON_ITS_WAY.test(problem))].join(" ");
 }

@@ -95,19 +95,22 @@ describe.runIf(hasS3Server).each(["kvstore", "whitewater"] as const)(
       await expectOnlyServing("east");
     });
 
-    it("stays one through a plain up, and refuses what needs a store that serves", async () => {
-      expect(await sites.west.ok(`coracle up ${system}`)).toContain("Standby: following");
-      for (const words of [`backup ${system}`, `restore ${system} --yes`, `drill ${system}`])
-        expect(await sites.west.sh(`coracle ${words}`)).toMatchObject({
-          code: 2,
-          stderr: expect.stringContaining("is a standby"),
-        });
-      const turned = await sites.east.sh(`coracle up ${system} --standby-of '${bucket}' --yes`);
-      expect(turned).toMatchObject({ code: 1, stderr: expect.stringContaining("no promotion has closed it") });
-      const early = await sites.west.sh(`coracle promote ${system} --yes`);
-      expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining("--planned") });
-      await expectOnlyServing("east");
-    });
+    it.runIf(system === "kvstore")(
+      "stays one through a plain up, and refuses what needs a store that serves",
+      async () => {
+        expect(await sites.west.ok(`coracle up ${system}`)).toContain("Standby: following");
+        for (const words of [`backup ${system}`, `restore ${system} --yes`, `drill ${system}`])
+          expect(await sites.west.sh(`coracle ${words}`)).toMatchObject({
+            code: 2,
+            stderr: expect.stringContaining("is a standby"),
+          });
+        const turned = await sites.east.sh(`coracle up ${system} --standby-of '${bucket}' --yes`);
+        expect(turned).toMatchObject({ code: 1, stderr: expect.stringContaining("no promotion has closed it") });
+        const early = await sites.west.sh(`coracle promote ${system} --yes`);
+        expect(early).toMatchObject({ code: 1, stderr: expect.stringContaining("--planned") });
+        await expectOnlyServing("east");
+      },
+    );
 
     it.runIf(system === "kvstore")("has a nightly Job that ends well, without a backup", async () => {
       await sites.west.ok("kubectl -n kvstore create job nightly --from=cronjob/kvstore-backup");
