@@ -113,7 +113,10 @@ describe.runIf(hasS3Server).each(["kvstore", "whitewater"] as const)(
     );
 
     it.runIf(system === "kvstore")("has a nightly Job that ends well, without a backup", async () => {
-      await sites.west.ok("kubectl -n kvstore create job nightly --from=cronjob/kvstore-backup");
+      // A Job that the CronJob owns is deleted as soon as it has ended.
+      const { spec } = JSON.parse(await sites.west.ok("kubectl -n kvstore get cronjob kvstore-backup -o json"));
+      const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "nightly" }, spec: spec.jobTemplate.spec };
+      await sites.west.ok("kubectl -n kvstore create -f -", { input: JSON.stringify(job) });
       await sites.west.ok("kubectl -n kvstore wait --for=condition=complete job/nightly --timeout=60s");
       expect(await sites.west.ok("kubectl -n kvstore logs job/nightly")).toContain("No backup was taken");
     });
