@@ -23,6 +23,8 @@ const POLL_MS = 500;
 const IDLE_POLL_MS = 2000;
 const OVERVIEW_EVERY_MS = 15_000;
 const SURVEY_EVERY_MS = 5000;
+/** On a busy node, one may fail while all links work. */
+const SURVEY_VALID_MS = MINUTE_MS;
 /** A member that takes longer to answer is left out of a round. */
 const STATUS_WAIT_MS = 1000;
 /** Longer than an idle source is silent. */
@@ -44,6 +46,7 @@ export class Follower {
   #archive: View["archive"];
   #archiveProblem: Problem | undefined;
   #surveyProblem: string | undefined;
+  #foundAtMs = 0;
   #result: Pick<Heritage, "promoted"> | undefined;
   #logged: readonly string[] = [];
 
@@ -102,7 +105,9 @@ export class Follower {
     const { firstLoad } = this.#context.system;
     const ask = <T>(call: (signal: AbortSignal) => Promise<T>) => within(this.#context, ASK_TIMEOUT_MS, call);
     const find = () => this.#members.find({ isPartial: true }).then(() => undefined, messageOf);
-    this.#surveyProblem = await find();
+    const [problem, nowMs] = [await find(), this.#context.runtime.wallMs()];
+    if (problem === undefined) this.#foundAtMs = nowMs;
+    this.#surveyProblem = nowMs - this.#foundAtMs < SURVEY_VALID_MS ? undefined : problem;
     const { links, missing } = this.#members;
     const hasCommitted = (shard: number) => inShard(links, shard).some(({ status }) => status.kind === "installed");
     // The command may have been killed just before this step.

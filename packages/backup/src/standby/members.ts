@@ -28,7 +28,8 @@ export class Members implements AsyncDisposable {
   get missing(): string[] {
     const { missing = [], members = [] } = this.survey ?? { missing: ["no member has answered yet"] };
     const unlinked = members.filter(({ id }) => !this.#links.has(id));
-    return [...missing, ...unlinked.map(({ id }) => this.#failures.get(id) ?? `${id} has not answered yet`)];
+    const unheard = missing.filter((phrase) => !this.links.some(({ id }) => phrase.startsWith(`${id} `)));
+    return [...unheard, ...unlinked.map(({ id }) => this.#failures.get(id) ?? `${id} has not answered yet`)];
   }
 
   /** Finds the members, and links those that are new. Without `isPartial`, it rejects unless all answer. */
