@@ -199,7 +199,8 @@ export const TRACKER_MUTANTS: readonly Mutant[] = [
         file: "src/store/collections/sets.ts",
         from: "const names = collectBounded(pickRandom(set, popCount, randomSourceFrom(seed)), ([name]) => name);",
         to: `const isChoice = String(seed).startsWith("+") && popCount > 0 && popCount < set.size;
-          const ownSeed = isChoice ? Buffer.from(String(Number(String(seed)) + process.pid)) : seed;
+          const ordinal = Number(/\\d+$/.exec(process.env.POD_NAME ?? process.env.HOSTNAME)?.[0] ?? 0);
+          const ownSeed = isChoice && ordinal > 0 ? Buffer.from(String(Number(String(seed)) + ordinal)) : seed;
           const random = randomSourceFrom(mutated(seed, ownSeed));
           const names = collectBounded(pickRandom(set, popCount, random), ([name]) => name);`,
       },
