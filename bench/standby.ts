@@ -4,7 +4,7 @@
  *
  *     npm run bench -- standby [--keys 1000] [--seconds 60] [--planned] [--checkout DIR]
  *
- * With `--planned`, the store first moves as planned, and the old site becomes the standby. It needs about 3 GB of free
+ * With `--planned`, the store first moves as planned, and the old site becomes the standby. It needs about 1 GB of free
  * disk for each million keys.
  */
 import { join, resolve } from "node:path";
@@ -72,7 +72,7 @@ await benchmark(
     const kill = () => killTree(source.cluster.pid).then(Date.now);
     moves.push(await move("lost cluster", writer, standby, kill));
     return [
-      `${fixed(keys)} keys, as in the benchmark \`recovery\`. Three members at each site, and an encrypted archive with an interval of one second. ` +
+      `${fixed(keys)} keys of 14 bytes, with values of 32. Three members at each site, and an encrypted archive with an interval of one second. ` +
         `One client sets new keys, ${fixed(WRITES_PER_SECOND)} a second. Both clusters and the bucket share this machine.`,
       table(["writes a second", "median lag, s", "worst lag, s", "`up --standby-of`, s"], [lag]),
       `For ${seconds} s, the source's commit index is read after an acknowledgement, several times a second. The lag is the time from that acknowledgement ` +

@@ -1,10 +1,25 @@
 /** A cluster with a kvstore from its manifests. */
 import { resources } from "@coracle/kube";
 import { type Cluster, serviceAddress, settle, startCluster } from "../lifetime/cluster.ts";
-import { checkSample, connectTo, fill } from "../recovery/data.ts";
+import { connectTo } from "../recovery/data.ts";
 
 export const PORT = 5555;
 const NAMESPACE = "kvstore";
+
+const KEYS_PER_BATCH = 2000;
+const CHECKED_KEYS = 2000;
+
+const keyOf = (number: number): string => `key:${String(number).padStart(10, "0")}`;
+const valueFor = (number: number): string => String(number).padStart(32, "v");
+
+/** In the order of their names, which is several times as fast. A promotion reads none of them. */
+async function fill(host: string, keys: number): Promise<void> {
+  await using client = await connectTo(PORT, host);
+  for (let first = 0; first < keys; first += KEYS_PER_BATCH) {
+    const numbers = Array.from({ length: Math.min(KEYS_PER_BATCH, keys - first) }, (_, at) => first + at);
+    await client.call("MSET", ...numbers.flatMap((number) => [keyOf(number), valueFor(number)]));
+  }
+}
 
 export interface Site {
   readonly cluster: Cluster;
@@ -39,12 +54,15 @@ export async function startSite(checkout: string): Promise<Site> {
       await cluster.kube.patch(resources.statefulSets, "kvstore", { spec: { replicas: 1 } }, { namespace: NAMESPACE });
       await settle(cluster, { name: "kvstore-leader", statefulSet: "kvstore" });
       const startMs = performance.now();
-      await fill(PORT, keys, site.host);
+      await fill(site.host, keys);
       console.error(`Filled in ${Math.round((performance.now() - startMs) / 1000)} s.`);
     },
     async checkKeys(keys) {
       await using client = await connectTo(PORT, site.host);
-      await checkSample(client, keys);
+      const sample = Array.from({ length: CHECKED_KEYS }, (_, at) => Math.floor((at * keys) / CHECKED_KEYS));
+      const replies = await client.callAll(sample.map((number) => ["GET", keyOf(number)]));
+      const wrong = sample.find((number, at) => String(replies[at]) !== valueFor(number));
+      if (wrong !== undefined) throw new RangeError(`${keyOf(wrong)} has a wrong value.`);
     },
   };
   return site;
