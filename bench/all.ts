@@ -51,6 +51,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "busy-drill": {},
   "kvstore-commits": { needs: ["valkey-server"] },
   recovery: { needs: ["kubectl", "valkey-server", "kvrocks"] },
+  standby: { args: ["--planned"], needs: ["kubectl", "weed"] },
   "kvstore-writes": { needs: ["redis-benchmark"] },
   "whitewater-put": { needs: ["etcd"] },
   "kvstore-large": { needs: ["kvrocks"] },
