@@ -1,6 +1,7 @@
 /** A folder as a destination. It is never created here: a volume that is not mounted must not look like an empty one. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { setMaxListeners } from "node:events";
 import { createReadStream } from "node:fs";
 import { mkdir, readdir, rm, rmdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -51,6 +52,7 @@ export class FolderDestination implements Destination {
 
   async *get(key: string, signal?: AbortSignal): Chunks {
     const path = this.#pathOf(key);
+    if (signal) setMaxListeners(0, signal); // Parallel downloads share it.
     try {
       yield* createReadStream(path, { highWaterMark: 256 << 10, signal });
     } catch (error) {

@@ -68,6 +68,7 @@ export function statusOf(view: View): StandbyStatus {
     isSourceIdle: tip !== undefined && !isSourceSilent && tip.untilMs - tip.writtenMs >= IDLE_MS,
     isSourceSilent,
     summary: review && "summary" in review ? review.summary : null,
+    isMemberMissing: view.missing.length > 0,
     members: members.map((member) => {
       const [{ id, shard, status }, copy] = [member, copyOf(member)];
       const done = status.standby?.next?.done;

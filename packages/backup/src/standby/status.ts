@@ -30,7 +30,9 @@ export interface StandbyStatus {
   readonly isSourceSilent: boolean;
   /** Such as "1,204 keys". */
   readonly summary: string | null;
+  /** Those that answer. */
   readonly members: readonly StandbyMemberStatus[];
+  readonly isMemberMissing?: boolean;
 }
 
 export interface StandbyMemberStatus {

@@ -32,6 +32,6 @@ function successorNotes(system: string, store: string, successor: Successor): st
   return [
     closed,
     `That store lacks the last writes of this one: ${lacks.map(describeLack).join("; ")}.`,
-    `They stay in the archive. To read them, restore --store ${store} into another namespace.`,
+    `They stay in the archive. To read them, bring up a store in another namespace, and restore into it with --from, the key and --store ${store}.`,
   ];
 }

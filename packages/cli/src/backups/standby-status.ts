@@ -27,6 +27,11 @@ export function titleSuffixOf(facts: { readonly standby?: StandbyReport; readonl
 
 const lagText = (ms: number): string => (ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : ageText(ms));
 
+export function copiesText({ members, isMemberMissing }: Pick<StandbyStatus, "members" | "isMemberMissing">): string {
+  const copies = members.filter(({ index }) => index !== null).length;
+  return `${copies} of ${members.length} members${isMemberMissing ? " that answer" : ""} have a copy`;
+}
+
 export function standbyLines(report: StandbyReport): string[] {
   const problems = report.problems.map((problem) => `  ${problem}`);
   if (report.state === "unknown") return [`Standby: unknown, of ${report.url}`, ...problems];
@@ -40,7 +45,7 @@ export function standbyLines(report: StandbyReport): string[] {
       : "not all scrubbed yet";
   const details = [
     `The source is ${store === null ? "not found yet" : `store ${store}`}, in ${url}`,
-    copies > 0 && `${copies} of ${members.length} members have a copy${summary ? ` (${summary})` : ""}, ${scrubbed}`,
+    copies > 0 && `${copiesText(report)}${summary ? ` (${summary})` : ""}, ${scrubbed}`,
     ...loadingPhrases(report),
     isSourceIdle && "The source is idle, which its agent confirms every 30 s",
   ];
@@ -57,7 +62,7 @@ const KINDS = { failover: "after a failover", planned: "in a planned move", rehe
 export function successionLines({ promotion, successor, notes }: SuccessionStatus): string[] {
   const timeOf = (ms: number): string => new Date(ms).toISOString();
   return [
-    ...(promotion
+    ...(promotion && !successor
       ? [`Promoted: ${KINDS[promotion.kind]}, at ${timeOf(promotion.atMs)}, from store ${promotion.parent}`]
       : []),
     ...(successor ? [`${successor.isClosed ? "Closed" : "Closing"}: replaced by store ${successor.store}`] : []),

@@ -1,9 +1,11 @@
 /** Waits until every member of a standby has a copy, and has applied the archived log to it. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { StandbyStatus } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { askStandby } from "../backups/agent.ts";
 import type { AgentPlan } from "../backups/install.ts";
+import { copiesText } from "../backups/standby-status.ts";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
 import { ageText } from "../integrity/status.ts";
@@ -58,11 +60,11 @@ const loadedOf = ({ members }: StandbyStatus): number =>
 /** The agent's problems include a sentence about each member that is only on its way. */
 const ON_ITS_WAY = /^\S+ (has no copy yet|loads a base backup|opens its copy)\.$/;
 
-function pendingText({ members, problems, lagMs }: StandbyStatus): string {
+function pendingText(status: StandbyStatus): string {
+  const { members, problems, lagMs } = status;
   const shares = members.flatMap(({ loadedShare }) => loadedShare ?? []);
   const loaded = shares.length > 0 ? `; the slowest has loaded ${Math.floor(100 * Math.min(...shares))}%` : "";
-  const copies = `${members.filter(({ index }) => index !== null).length} of ${members.length} members have a copy`;
   const behind = lagMs === null ? "" : `, ${ageText(lagMs)} behind`;
-  const progress = members.length > 0 ? `${copies}${behind}${loaded}.` : "It looks for its members.";
+  const progress = members.length > 0 ? `${copiesText(status)}${behind}${loaded}.` : "It looks for its members.";
   return [progress, ...problems.filter((problem) => !ON_ITS_WAY.test(problem))].join(" ");
 }

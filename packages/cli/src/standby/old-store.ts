@@ -26,9 +26,9 @@ export interface OldStore {
 }
 
 /** A string says why the data must stay, and follows the store's name. */
-export function judgeOldStore({ store, url, succession }: AgentStatus, system: string): OldStore | string {
+export function judgeOldStore({ store, url, succession, isEncrypted }: AgentStatus, system: string): OldStore | string {
   const { successor, promotion } = succession ?? {};
-  const read = `coracle restore ${system} --namespace rescue --from '${url}' --store ${store}`;
+  const read = `coracle restore ${system} --namespace rescue --from '${url}' --store ${store}${isEncrypted ? " --backup-key FILE" : ""}`;
   if (!successor && promotion?.kind === "rehearsal")
     return {
       store,
