@@ -12,7 +12,10 @@ async function readWith(isAnswered: (key: string) => boolean) {
     return { kind: isAnswered(key) ? "done" : "refused" };
   };
   const plugin = { connect: () => ({ perform, close() {} }) };
-  return { asked, unread: await readBack({ plugin, recorder: { history, now: () => 0 }, clients: 1 }) };
+  return {
+    asked,
+    unread: await readBack({ plugin, recorder: { history, now: () => 0, noteFailure() {} }, clients: 1 }),
+  };
 }
 
 it("readBack gives up on a system that answers nothing, and reports all keys as unread", async () => {
