@@ -82,6 +82,7 @@ export function treeCpuSeconds(root: number): number {
 
 /** Kills a process that this one has started, with all its descendants, and waits until they have ended. */
 export async function killTree(root: number): Promise<void> {
+  if (!existsSync(`/proc/${root}`)) return;
   // Stopped, it starts no further process while they are listed.
   process.kill(root, "SIGSTOP");
   const pids = processTree(root);
