@@ -96,7 +96,10 @@ class Promotion {
     if (step === "stage" && !this.#isCommitting) await this.#seal(links, job, seal ?? fresh, { isHeld: !begun });
     await commit(links, job);
     if (nextStep(links, job) !== "done") throw new MemberError("the members have their copies, but don't serve yet");
-    await system.firstLoad.onInstalled?.(signal);
+    await system.firstLoad.onInstalled?.(signal).catch(async (error: unknown) => {
+      // The agent takes this step too, and may have been quicker.
+      if (await system.firstLoad.isAwaited(signal)) throw error;
+    });
     return this.#result(job, "promoted");
   }
 

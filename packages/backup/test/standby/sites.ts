@@ -95,6 +95,7 @@ export class Site {
   follower: Follower | undefined;
   archiver: Archiver | undefined;
   readonly lines: string[] = [];
+  beforeOpening = async () => {};
   onFounded = (_site: Site) => {};
   #agent: { kill(): void } | undefined;
   readonly #bucket: Bucket;
@@ -233,7 +234,11 @@ export class Site {
       return { members, missing, secrets: [], review: () => ({ summary: "" }) };
     };
     const onInstalled = async () => {
+      if (!this.isAwaited) return;
       await turn();
+      await this.beforeOpening();
+      // Like the patch of kvstore's Lease.
+      if (!this.isAwaited) throw new Error("The state has changed since it was read.");
       this.isAwaited = false;
     };
     const newId = () => (Math.imul(++bucket.ids, 0x9e3779b1) >>> 0).toString(16).padStart(12, "0");

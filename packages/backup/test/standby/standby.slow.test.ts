@@ -237,6 +237,12 @@ describe("a promotion", () => {
     expect([east.isServing, copies()]).toEqual([true, ["abc", "abc"]]);
   });
 
+  test("succeeds if the agent opens the store at the same moment", async () => {
+    const { west, promote } = await following();
+    west.beforeOpening = async () => void Object.assign(west, { isAwaited: false });
+    expect(await promote({ kind: "planned" })).toMatchObject({ outcome: "promoted" });
+  });
+
   test("that is killed at any moment is finished by the same command", async () => {
     for (let afterMs = 20; ; afterMs += afterMs < 100 || afterMs > 5000 ? 15 : 1000) {
       const { bucket, east, west, store, promote } = await following();
