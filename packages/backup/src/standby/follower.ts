@@ -119,7 +119,8 @@ export class Follower {
     if (!promotedJob())
       await find().then(() => Promise.allSettled(this.#members.links.map((link) => link.call("status", {}))));
     const job = promotedJob();
-    if (!job && this.#members.links.some(({ status }) => status.kind === "starting")) return;
+    const kinds = this.#members.links.map(({ status }) => status.kind);
+    if (!job && (kinds.length === 0 || kinds.includes("starting"))) return;
     this.#result = { promoted: job?.promotion && { store: job.store, facts: job.promotion } };
     this.#stopper.abort();
   }

@@ -227,6 +227,20 @@ describe("a promotion", () => {
     expect([east.isServing, west.isServing]).toEqual([false, true]);
   });
 
+  test("without the bucket tells the source although no member answers when the agent starts", async () => {
+    const { bucket, east, west, promote } = await following();
+    west.killAgent();
+    west.access = "none";
+    await promote({ isForced: true });
+    for (const member of west.members) member.isDown = true;
+    west.startAgent();
+    await bucket.run(120_000);
+    for (const member of west.members) member.isDown = false;
+    west.access = "read-write";
+    await bucket.run(20_000);
+    expect([east.isServing, west.isServing]).toEqual([false, true]);
+  });
+
   test("that is planned withdraws its claim if the source does not close", async () => {
     const { bucket, east, write, copies, promote } = await following();
     east.killAgent();
