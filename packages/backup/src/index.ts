@@ -42,4 +42,4 @@ export {
 export { counted, Progress, type StepSize } from "./progress.ts";
 export { removeAtExit } from "./remove-at-exit.ts";
 export { saveFolder } from "./save-folder.ts";
-export { formatBytes } from "./units.ts";
+export { formatBytes, formatTime } from "./units.ts";

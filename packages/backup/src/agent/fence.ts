@@ -6,8 +6,16 @@ import type { Catalogue } from "../catalogue/types.ts";
 import type { Destination } from "../destination/types.ts";
 import { recordName } from "../format/names.ts";
 import type { Claim, PromotionFacts, Promotions } from "../format/promotions.ts";
-import { formatLocation, isElsewhere } from "../location.ts";
-import { type LineStatus, lackedWrites, lineStatusOf, outcomeOf, sharedWithSuccessor } from "../succession/decide.ts";
+import { formatLocation } from "../location.ts";
+import {
+  claimsOf,
+  fenceActionOf,
+  type LineStatus,
+  lackedWrites,
+  lineStatusOf,
+  outcomeOf,
+  sharedWithSuccessor,
+} from "../succession/decide.ts";
 import { closingReason, notesOf } from "../succession/notes.ts";
 import { PromotionRecords, promotionsOf, recordsIn, recordsOf, type StoredRecord } from "../succession/records.ts";
 import type { SuccessionStatus, Successor } from "../succession/status.ts";
@@ -53,29 +61,28 @@ export class Fence {
       this.#own.load(),
       this.#parent && within(this.#context, FENCE_EVERY_MS, async () => this.#parent?.load()),
     ]);
-    const [inOwn, inParent] = [ownLoad, parentLoad].map((load) =>
-      load.status === "fulfilled" ? load.value : undefined,
-    );
+    const [inOwn, inParent] = [resultOf(ownLoad), resultOf(parentLoad)];
     const found = [inOwn, inParent].flatMap((each) => (each ? recordsIn(each) : []));
     const records = promotionsOf([...found, ...(owed ? recordsOf(owed.facts) : [])]);
     // A store that can't write its own archive must still tell its parent, and make way for a successor.
-    const catalogues = await this.#catalogues(archive.store, records).catch(() => undefined);
+    const [cataloguesLoad] = await Promise.allSettled([this.#catalogues(archive.store, records)]);
+    const catalogues = resultOf(cataloguesLoad);
     const line = lineStatusOf(catalogues ?? [], records.claim, archive.store);
     const tellParent = async () => inParent && this.#parent && share(this.#parent, inParent, records, line);
     const isTold = this.#parent
       ? await within(this.#context, FENCE_EVERY_MS, tellParent).catch(() => false)
       : !owed || this.#hasShared || inOwn?.claim.some(({ id }) => id === owed.facts.claim?.id);
     const own = catalogues?.find(({ store }) => store === archive.store);
-    // Without the catalogues, the claim may be that of a store which this one has replaced in its place.
-    const isReplaced = line.isReplaced && (catalogues || isElsewhere(line.lastClaim?.location, this.#context.location));
-    if (isReplaced && line.lastClaim) {
-      const successor = successorOf(line.lastClaim);
+    const sight = { hasRecords: inOwn !== undefined, hasCatalogues: catalogues !== undefined };
+    const { action, claim } = fenceActionOf(line, this.#context.location, sight);
+    if (action === "close") {
+      const successor = successorOf(claim);
       if (!this.status?.successor) this.#publish(archive, own, { successor });
       this.#publish(archive, own, { successor: await this.#close(archive, own, records, line, successor) });
-    } else if ((inOwn && catalogues) || !this.status?.successor) {
-      if (line.lastClaim && inOwn && catalogues) await this.#open(line.lastClaim);
-      const isUnanswered = line.lastClaim?.job !== undefined && !outcomeOf(records.closed, line.lastClaim);
-      const hasGoneOn = this.#parentSeenMs > (line.lastClaim?.atMs ?? 0) + MINUTE_MS;
+    } else if (action === "open" || !this.status?.successor) {
+      if (action === "open" && claim) await this.#open(claim);
+      const isUnanswered = claim?.job !== undefined && !outcomeOf(records.closed, claim);
+      const hasGoneOn = this.#parentSeenMs > (claim?.atMs ?? 0) + MINUTE_MS;
       this.#publish(archive, own, {
         isParentServing: isUnanswered && hasGoneOn,
         isParentUntold: isUnanswered && !isTold,
@@ -84,7 +91,7 @@ export class Fence {
     if (ownLoad.status === "rejected") throw ownLoad.reason;
     await share(this.#own, ownLoad.value, records, line);
     this.#hasShared = true;
-    if (!catalogues) await this.#catalogues(archive.store, records);
+    if (cataloguesLoad.status === "rejected") throw cataloguesLoad.reason;
   }
 
   async #close(
@@ -159,6 +166,9 @@ export class Fence {
   }
 }
 
+const resultOf = <T>(load: PromiseSettledResult<T>): T | undefined =>
+  load.status === "fulfilled" ? load.value : undefined;
+
 /** Gives an archive the records of this line that it lacks, such as those of a promotion while the bucket was away. */
 async function share(
   place: PromotionRecords,
@@ -166,7 +176,7 @@ async function share(
   all: Promotions,
   { line }: LineStatus,
 ): Promise<true> {
-  const claims = all.claim.filter((claim) => claim.line.some((store) => line.includes(store))).map(({ id }) => id);
+  const claims = claimsOf(all.claim, line).map(({ id }) => id);
   const keyOf = ({ kind, record }: StoredRecord) => `${recordName(record)}.${kind}`;
   const known = new Set(recordsIn(present).map(keyOf));
   for (const each of recordsIn(all))
@@ -190,6 +200,7 @@ export function recordPromotion(
   { kind, cut, atMs }: PromotionFacts,
 ): Promise<void> {
   // An empty shard that only the standby has is in no cut. A planned move has everything, whenever a shard was last heard of.
-  const untilMs = (kind === "planned" ? Math.max : Math.min)(...cut.shards.map((shard) => shard.untilMs));
+  const ends = cut.shards.map((shard) => shard.untilMs);
+  const untilMs = ends.length === 0 ? atMs : (kind === "planned" ? Math.max : Math.min)(...ends);
   return recordParent(context, store, { reason: "restore", store: cut.store, untilMs, promotion: kind }, atMs);
 }

@@ -1,5 +1,5 @@
 /** A member's end of an installation: it answers the agent, and keeps the staged copy and its receipt. */
-import { mkdir, readFile, rm } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Duplex } from "node:stream";
 import { createSerialQueue } from "@coracle/base/async";
@@ -18,7 +18,7 @@ import {
   wireOptionsOf,
 } from "./protocol.ts";
 import { Staging } from "./staging.ts";
-import { standbyDiskIn } from "./standby-disk.ts";
+import { remove, standbyDiskIn } from "./standby-disk.ts";
 import { StandbyKeeper } from "./standby-keeper.ts";
 import type { Installer, InstallerState } from "./types.ts";
 
@@ -254,5 +254,3 @@ export class InstallReceiver {
     this.#tidyTimer = hasCopy() ? setInterval(turn, TIDY_EVERY_MS).unref() : undefined;
   }
 }
-
-const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });

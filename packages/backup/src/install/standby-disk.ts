@@ -27,7 +27,7 @@ export interface StandbyDisk {
   dirOf(copy: number): string;
 }
 
-const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+export const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
 
 export function standbyDiskIn(dir: string): StandbyDisk {
   const file = join(dir, RECORD_FILE);

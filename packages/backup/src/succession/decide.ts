@@ -34,8 +34,27 @@ export function lineStatusOf(catalogues: readonly Catalogue[], claims: readonly 
   return { own, line, lastClaim, isReplaced: lastClaim !== undefined && !own.includes(lastClaim.store) };
 }
 
+export const claimsOf = (claims: readonly Claim[], line: readonly string[]): Claim[] =>
+  claims.filter((claim) => claim.line.some((store) => line.includes(store)));
+
 export const lastClaimOf = (claims: readonly Claim[], line: readonly string[]): Claim | undefined =>
-  claims.findLast((claim) => claim.line.some((store) => line.includes(store)));
+  claimsOf(claims, line).at(-1);
+
+export type FenceAction =
+  | { readonly action: "close"; readonly claim: Claim }
+  | { readonly action: "open" | "keep"; readonly claim: Claim | undefined };
+
+/** What a store's agent does about the last claim. Part of the archive can close a store, but only all of it opens one. */
+export function fenceActionOf(
+  { isReplaced, lastClaim: claim }: LineStatus,
+  location: Claim["location"] | undefined,
+  { hasRecords, hasCatalogues }: { readonly hasRecords: boolean; readonly hasCatalogues: boolean },
+): FenceAction {
+  // Without the catalogues, the claim may be that of a store which this one has replaced in its place.
+  if (isReplaced && claim && (hasCatalogues || isElsewhere(claim.location, location)))
+    return { action: "close", claim };
+  return { action: hasRecords && hasCatalogues ? "open" : "keep", claim };
+}
 
 function ownStores(catalogues: readonly Catalogue[], store: string): string[] {
   const named = (name: string | undefined) => catalogues.find((each) => each.store === name);
