@@ -35,6 +35,7 @@ import { isLeader, type Roles, rolesOf } from "./roles.ts";
 import { rolloutWarningsOf } from "./rollout-status.ts";
 import { shardLines, shardsOf } from "./shards.ts";
 import { spreadWarningsOf } from "./spread/status.ts";
+import { oldStoreWarnings } from "./standby/old-store.ts";
 import { starvedWarnings } from "./starved.ts";
 import { missingParts } from "./wait.ts";
 import { whyNotReady } from "./why-not-ready.ts";
@@ -174,6 +175,7 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
     ...ofBackups,
     ...(deployment.system.bin && { releases: releasesOf(deployment.system.name, found) }),
     warnings: [
+      ...(await oldStoreWarnings(deployment)),
       ...(await restoreJobWarnings(deployment)),
       ...listedIn(pods, "warnings"),
       ...metricWarnings,

@@ -1,4 +1,5 @@
 /** What `status` says about a standby, a store that one has replaced, and a store that began as one. */
+import { formatTime } from "@coracle/backup";
 import type { StandbyStatus, SuccessionStatus } from "@coracle/backup/archive";
 import { messageOf } from "@coracle/base";
 import { ageText } from "../integrity/status.ts";
@@ -47,7 +48,7 @@ export function standbyLines(report: StandbyReport): string[] {
     `The source is ${store === null ? "not found yet" : `store ${store}`}, in ${url}`,
     copies > 0 && `${copiesText(report)}${summary ? ` (${summary})` : ""}, ${scrubbed}`,
     ...loadingPhrases(report),
-    isSourceIdle && "The source is idle, which its agent confirms every 30 s",
+    isSourceIdle && "The source has no new writes, which its agent confirms every 30 s",
   ];
   return [`Standby: ${state}, ${lag}`, ...details.flatMap((line) => (line ? `  ${line}` : [])), ...problems];
 }
@@ -60,10 +61,9 @@ const loadingPhrases = ({ members }: Pick<StandbyStatus, "members">): string[] =
 const KINDS = { failover: "after a failover", planned: "in a planned move", rehearsal: "as a rehearsal" };
 
 export function successionLines({ promotion, successor, notes }: SuccessionStatus): string[] {
-  const timeOf = (ms: number): string => new Date(ms).toISOString();
   return [
     ...(promotion && !successor
-      ? [`Promoted: ${KINDS[promotion.kind]}, at ${timeOf(promotion.atMs)}, from store ${promotion.parent}`]
+      ? [`Promoted: ${KINDS[promotion.kind]}, at ${formatTime(promotion.atMs)}, from store ${promotion.parent}`]
       : []),
     ...(successor ? [`${successor.isClosed ? "Closed" : "Closing"}: replaced by store ${successor.store}`] : []),
     ...notes.map((note) => `  ${note}`),

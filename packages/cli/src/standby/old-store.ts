@@ -5,7 +5,7 @@
  * ConfigMap, where an interrupted command finds it. The note counts only while there is no agent, which could open the
  * store again, and `up` starts none until the note is gone.
  */
-import { waitFor } from "@coracle/backup";
+import { formatTime, waitFor } from "@coracle/backup";
 import type { AgentStatus } from "@coracle/backup/archive";
 import { nameOf, resources } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
@@ -39,25 +39,37 @@ export function judgeOldStore({ store, url, succession, isEncrypted }: AgentStat
   if (successor.lacks === null) return `is closed, but its successor, store ${successor.store}, is not promoted yet`;
   const title = `This store is closed, and all its writes are archived. Store ${successor.store} has taken its place`;
   if (successor.lacks.length === 0) return { store, text: `${title}, and has them all.` };
-  const timeOf = (ms: number): string => new Date(ms).toISOString();
   const lacked = successor.lacks.map(
     ({ shard, firstIndex, lastIndex, fromMs, toMs }) =>
-      `  entries ${firstIndex} to ${lastIndex} of shard ${shard}, from ${timeOf(fromMs)} to ${timeOf(toMs)}`,
+      `  entries ${firstIndex} to ${lastIndex} of shard ${shard}, from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
   );
   const kept = `They stay in the archive, as store ${store}. To read them, bring up a store in another namespace, and run:`;
   return { store, text: [`${title}, but lacks:`, ...lacked, kept, `  ${read}`].join("\n") };
 }
 
-/** The note of an interrupted command, if it counts. */
-export async function notedOldStore(deployment: SystemDeployment): Promise<OldStore | undefined> {
+async function readNote(deployment: SystemDeployment): Promise<OldStore | "outdated" | undefined> {
   const { kube, system } = deployment;
   const [name, options] = [agentName(system), { namespace: namespaceOf(deployment) }];
   const configMap = await kube.get(resources.configMaps, name, options).catch(ignoring("not-found", "forbidden"));
   const text = configMap?.metadata?.annotations?.[NOTE_ANNOTATION];
   if (text === undefined) return undefined;
-  if (!(await kube.get(resources.deployments, name, options).catch(ignoring("not-found")))) return JSON.parse(text);
+  const agent = await kube.get(resources.deployments, name, options).catch(ignoring("not-found"));
+  return agent ? "outdated" : JSON.parse(text);
+}
+
+/** The note of an interrupted command, if it counts. Removes one that does not. */
+export async function notedOldStore(deployment: SystemDeployment): Promise<OldStore | undefined> {
+  const note = await readNote(deployment);
+  if (note !== "outdated") return note;
   await writeNote(deployment, null);
   return undefined;
+}
+
+export async function oldStoreWarnings(deployment: SystemDeployment): Promise<string[]> {
+  const note = deployment.system.hasStandby && (await readNote(deployment).catch(ignoring("forbidden")));
+  return note && note !== "outdated"
+    ? ["This store is being deleted, to become a standby. If `coracle up --standby-of` has ended, run it again."]
+    : [];
 }
 
 export async function writeNote(deployment: SystemDeployment, old: OldStore | null): Promise<void> {

@@ -8,7 +8,7 @@ import { checkSetup } from "../../src/backups/setup.ts";
 import { checkStandby } from "../../src/backups/standby-setup.ts";
 import { backupHealthOf } from "../../src/dashboard/health.ts";
 import { readManifests } from "../../src/manifests.ts";
-import { judgeOldStore } from "../../src/standby/old-store.ts";
+import { judgeOldStore, oldStoreWarnings } from "../../src/standby/old-store.ts";
 import { summaryText } from "../../src/summary.ts";
 import { findSystem } from "../../src/systems.ts";
 import { tempDir } from "../temp-dir.ts";
@@ -158,4 +158,14 @@ describe("status", () => {
   ])("the dashboard shows a standby that is %s as %s", (state, shown) =>
     expect(backupHealthOf({ state: "standby", standby: { ...standby, state } }).state).toBe(shown),
   );
+});
+
+it.each([
+  { hasAgent: false, warnings: [expect.stringContaining("is being deleted, to become a standby")] },
+  { hasAgent: true, warnings: [] },
+])("status names an interrupted way back unless an agent runs again: $hasAgent", async ({ hasAgent, warnings }) => {
+  const configMap = { metadata: { annotations: { "coracle.dev/becomes-standby": '{"store":"old","text":""}' } } };
+  const kube = { get: async ({ kind }) => (kind === "ConfigMap" ? configMap : hasAgent ? {} : undefined) };
+  const deployment = { kube, system: { name: "kvstore", hasStandby: true }, namespaces: ["kvstore"], items: [] };
+  expect(await oldStoreWarnings(deployment)).toEqual(warnings);
 });
