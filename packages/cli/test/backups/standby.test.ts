@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { generateKeyFile, parseRecipients } from "@coracle/backup/archive";
+import { resources } from "@coracle/kube";
 import { describe, expect, it } from "vitest";
 import { agentObjects } from "../../src/backups/agent-objects.ts";
 import { keysIn, settingsIn } from "../../src/backups/settings.ts";
@@ -165,7 +166,7 @@ it.each([
   { hasAgent: true, warnings: [] },
 ])("status names an interrupted way back unless an agent runs again: $hasAgent", async ({ hasAgent, warnings }) => {
   const configMap = { metadata: { annotations: { "coracle.dev/becomes-standby": '{"store":"old","text":""}' } } };
-  const kube = { get: async ({ kind }) => (kind === "ConfigMap" ? configMap : hasAgent ? {} : undefined) };
+  const kube = { get: async (resource) => (resource === resources.configMaps ? configMap : hasAgent ? {} : undefined) };
   const deployment = { kube, system: { name: "kvstore", hasStandby: true }, namespaces: ["kvstore"], items: [] };
   expect(await oldStoreWarnings(deployment)).toEqual(warnings);
 });
