@@ -123,14 +123,15 @@ export function defaultPlan(facts: PlanFacts, random: Random): Step[] {
     { fault: "pause-partition", ...PAUSE },
     { fault: "pause", insteadOf: ["pause-partition"], ...PAUSE },
     kill,
+    // It ends in a power loss too, so while there is time it takes the place of the plain one.
+    ...(facts.hasSnapshots ? ofThree(risky("snapshot")) : []),
     // All members restart before the followers lose power, which then meets files that were opened again.
-    risky("power-loss", POWER_LOSS),
+    risky("power-loss", { insteadOf: ["snapshot"], ...POWER_LOSS }),
     ...ofThree(risky("power-loss-failover", { needsFailover, ...POWER_LOSS })),
     risky("reboot", { insteadOf: ["power-loss-failover"], ...CRASH }),
     { fault: "flaky-links" },
     { fault: "slow-link" },
     ...cutLink,
-    ...(facts.hasSnapshots ? ofThree(risky("snapshot")) : []),
     ...ofThree(risky("election-crash", { needsFailover })),
     ...shuffled<Step>([{ fault: "clock-partition", needsFailover }, ...lagging, ...switchover], random),
     ...shuffled<Step>([...cutLink, ...lagging, ...wipe, stall, clockBack], random),

@@ -39,6 +39,16 @@ it.each([
   expect(ran[0]).toBe("partition");
 });
 
+it.each([
+  [1000, "snapshot"],
+  [600_000, "power-loss"],
+])("if a fault takes %i ms, a store with snapshots first loses power under %s alone", async (eachMs, fault) => {
+  let count = 0;
+  const effectOf = (name) => ++count && { includes: name === "snapshot" ? ["power-loss"] : [] };
+  const { ran, missing } = await follow({ hasSnapshots: true }, effectOf, { now: () => eachMs * count });
+  expect([ran.slice(3, 5), missing]).toEqual([[fault, "power-loss-failover"], []]);
+});
+
 it("a full drill leaves nothing out for lack of time", async () => {
   const { ran, skipped } = await follow({}, undefined, { isFull: true });
   expect(skipped).toEqual([]);

@@ -142,7 +142,7 @@ export const snapshot: Fault = {
       if (!snapshots.needsEmptyDisk) await catchUp.afterAbsence();
       await serve();
       input.burst?.(2 * SERVE_MS);
-      await sleep(input, SERVE_MS);
+      await Promise.all([sleep(input, SERVE_MS), input.awaitWrites?.()]);
     });
     const ballast = `${Math.round(catchUp.sizeBytes / MIB)} MiB of ballast`;
     const cause = snapshots.needsEmptyDisk ? `${ballast} and the loss of its disk` : ballast;
