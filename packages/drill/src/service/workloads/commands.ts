@@ -26,6 +26,8 @@ export interface DataModel<State, Request> {
   inspectsBy?(state: State): string | undefined;
   /** Any part of these may have been done if there is no answer, so the keys are not read again. */
   readonly nonAtomic?: readonly string[];
+  /** The service chooses what these do, so its members may choose differently. */
+  readonly nondeterministic?: readonly string[];
   /** Each of these is sent once more for each time that it is listed. */
   readonly favourites: readonly string[];
   /** Is sent first, to find out whether the model applies to the service. */
@@ -41,12 +43,20 @@ interface KeySet<State> {
   /** What a command without an answer makes of it, at any later time or never. */
   uncertain?: State;
   isAbandoned?: boolean;
+  /** Nobody writes to it any more, so every client may read it. */
+  isRetired?: boolean;
 }
 
 const CLIENTS = 8;
 /** How often a set is read after a command, and how often any other set is. */
 const INSPECT_SHARE = 0.7;
 const REVISIT_SHARE = 0.1;
+/**
+ * How often a set is left as a command has made it. What only a follower or a disk has got wrong shows after a failover or
+ * a restart, and later commands would overwrite it before that.
+ */
+const RETIRE_SHARE = 0.01;
+const NONDETERMINISTIC_RETIRE_SHARE = 0.3;
 
 export function planCommands<State, Request>(
   model: DataModel<State, Request>,
@@ -86,6 +96,10 @@ export function planCommands<State, Request>(
   }
   function* client(): Script<In, Out> {
     const own = Array.from({ length: model.kinds }, (_, kind) => create(kind));
+    const retire = (set: KeySet<State>): void => {
+      set.isRetired = true;
+      own[own.indexOf(set)] = create(own.indexOf(set));
+    };
     if (model.probe) yield* untilAnswered<In, Out>({ op: "probe", set: -1, request: model.probe, expected: [null] });
     for (;;) {
       // Some commands need a state that is rare, so those that were never sent get the first try.
@@ -98,10 +112,12 @@ export function planCommands<State, Request>(
           if (!isAccepted(op)) answered.add(op);
           model.learn?.(next, op, outcome.output, round, set.state);
           set.state = next;
+          if (random.chance(model.nondeterministic?.includes(op) ? NONDETERMINISTIC_RETIRE_SHARE : RETIRE_SHARE))
+            retire(set);
         } else if (outcome.kind === "unknown" || model.nonAtomic?.includes(op)) {
           set.uncertain = next;
           set.isAbandoned = model.nonAtomic?.includes(op) === true;
-          own[own.indexOf(set)] = create(own.indexOf(set));
+          retire(set);
         }
         // The reads outlast an outage, in which each further write would cost a set. And they see what a failover or a
         // restart has left, before a write hides it.
@@ -109,7 +125,7 @@ export function planCommands<State, Request>(
         else if (random.chance(INSPECT_SHARE)) yield* inspect(set);
       }
       if (!chosen || random.chance(REVISIT_SHARE))
-        yield* inspect(random.pick([...own, ...sets.filter(({ uncertain }) => uncertain)]));
+        yield* inspect(random.pick([...own, ...sets.filter(({ isRetired }) => isRetired)]));
     }
   }
   function* finish(): Script<In, Out> {

@@ -56,4 +56,5 @@ export const redisModel: DataModel<State, RedisRequest> = {
     if (!exists(state.values[key])) state.ttls[key] = 0;
   },
   nonAtomic: NON_ATOMIC,
+  nondeterministic: ["SPOP"],
 };
