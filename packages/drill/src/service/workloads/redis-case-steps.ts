@@ -54,14 +54,16 @@ const WATCHED_EXPIRY_MS = 100;
 const MAX_EXPIRY_CHECKS = 5;
 
 /**
- * Resolves, once the key or field has expired, with whether it was watched before that.
+ * Resolves, once the key or its fields have expired, with whether it was watched before that.
  *
  * The server's clock may be wrong, so it is asked. Not about the key itself, which it would then remove, but about a
  * witness that expires later. The answer comes with a write, after which no failover and no clock may bring the key back.
  */
-async function expire(call: RedisCall, key: string, field: string | undefined, isWatched: boolean): Promise<boolean> {
+async function expire(call: RedisCall, key: string, fields: Command | undefined, isWatched: boolean): Promise<boolean> {
   const [witness, ttlMs] = [`${key}:witness`, isWatched ? WATCHED_EXPIRY_MS : EXPIRY_MS];
-  const ending = field ? ["HPEXPIRE", key, `${ttlMs}`, "FIELDS", "1", field] : ["PEXPIRE", key, `${ttlMs}`];
+  const ending = fields
+    ? ["HPEXPIRE", key, `${ttlMs}`, "FIELDS", `${fields.length}`, ...fields]
+    : ["PEXPIRE", key, `${ttlMs}`];
   await multi(call, [ending, ["SET", witness, "", "PX", `${ttlMs + 2}`]]);
   const isInTime = isWatched && (await call("WATCH", key).then(() => call("EXISTS", key))) === 1;
   for (let left = MAX_EXPIRY_CHECKS; left > 0; left--) {
@@ -108,9 +110,9 @@ export async function sendCase(channel: RedisChannel, request: RedisCase, named:
   // A transaction would end its own connection's watch.
   const watcher = watch && through.includes("MULTI") ? await channel.other("watcher") : channel;
   if (clear) await channel("DEL", inFull(clear));
-  const isWatchedToEnd = watch !== undefined && expiring !== undefined && !expiring.field;
-  const field = expiring?.field && inFull(expiring.field);
-  const isInTime = expiring && (await expire(watcher, inFull(expiring.key), field, isWatchedToEnd));
+  const isWatchedToEnd = watch !== undefined && expiring !== undefined && !expiring.fields;
+  const fields = expiring?.fields?.map(inFull);
+  const isInTime = expiring && (await expire(watcher, inFull(expiring.key), fields, isWatchedToEnd));
   if (watch && !isWatchedToEnd) await watcher("WATCH", inFull(watch));
   const awaitServed = blocked && (await block(channel, named(blocked), inFull("a")));
   const replies = await SEND[through](channel, commands.map(named), keys);

@@ -2,7 +2,7 @@
  * Composes cases from Redis' features, since bugs lie where two of them meet. A case has one feature for certain, and
  * each of the others by chance. In the order in which they take place:
  *
- * 1. A key or a field expires, and may be watched meanwhile. Or a key is watched that the commands will change.
+ * 1. A key or some fields expire, and may be watched meanwhile. Or a key is watched that the commands will change.
  * 2. A second client blocks on a key that has nothing for it.
  * 3. Commands run alone, in a pipeline, in MULTI, in a script, or in a script in MULTI. Among them, a key may get a value
  *    of another type, or a time to live that ends before they do.
@@ -11,11 +11,11 @@
  * Pure. No prediction depends on how long a step takes: `redis-case-steps.ts` gives up on a case that was too slow.
  */
 import { isDeepStrictEqual } from "node:util";
-import { oneOf } from "../../anomalies/commands.ts";
+import { ANY, oneOf } from "../../anomalies/commands.ts";
 import type { Round } from "../../client-workload.ts";
 import type { Prediction } from "./commands.ts";
-import { exists, KEYS, type Key, SCRATCH_KEY, secondsOf, type Words } from "./redis-types/draw.ts";
-import { clear, type Given, otherKey, planAny, type State, TYPES, visible } from "./redis-types/types.ts";
+import { drawSome, exists, KEYS, type Key, SCRATCH_KEY, secondsOf, type Words } from "./redis-types/draw.ts";
+import { clear, type Given, otherKey, planAny, planCommand, type State, TYPES, visible } from "./redis-types/types.ts";
 import { WAITERS } from "./redis-types/waiters.ts";
 
 /** A script or a pipeline takes one round trip, so it can try many commands even on a slow service. */
@@ -26,7 +26,7 @@ export interface RedisCase {
   /** Sent first, so that a client can block on the key. */
   readonly clear?: Key;
   /** The commands follow at once, when a server may not have removed it yet. */
-  readonly expire?: { readonly key: Key; readonly field?: string };
+  readonly expire?: { readonly key: Key; readonly fields?: readonly string[] };
   readonly watch?: Key;
   readonly blocked?: Words;
   readonly through: Through;
@@ -191,22 +191,23 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
   if (!through) return undefined;
   const key = random.pick(KEYS);
   const waiter = op === "SPOP" ? undefined : WAITERS[[...features].find((each) => each in WAITERS) ?? ""];
-  const fields = Object.keys(state.values[key] as object);
+  const stored = Object.keys(state.values[key] as object);
 
   // Servers differ in whether they count a field that has expired, so its hash keeps another, and it is set again.
-  const field = features.has("expiry of a field") && fields.length > 1 ? random.pick(fields) : undefined;
-  const isExpiring = field !== undefined || (features.has("expiry") && fields.length > 0);
-  if (op === "expiry of a field" ? !field : op === "expiry" && (!isExpiring || field)) return undefined;
+  const hasFields = features.has("expiry of a field") && stored.length > 1;
+  const fields = hasFields ? drawSome(stored, random).slice(0, stored.length - 1) : undefined;
+  const isExpiring = hasFields || (features.has("expiry") && stored.length > 0);
+  if (op === "expiry of a field" ? !fields : op === "expiry" && (!isExpiring || fields)) return undefined;
   const isCleared = waiter !== undefined && !isExpiring && state.type !== "stream";
-  if (field) Reflect.deleteProperty(state.values[key] as object, field);
+  if (fields) for (const field of fields) Reflect.deleteProperty(state.values[key] as object, field);
   else if (isExpiring || isCleared) clear(state, key);
   const before = structuredClone(state);
   if (waiter?.serve(structuredClone(state), key, before)) return undefined;
 
   const body = new Body(state, round);
   // What a client that is blocked on a stream gets when its key is replaced depends on when it came.
-  const keepsKeys = field !== undefined || (waiter !== undefined && state.type === "stream");
-  const given: Given = field ? { key, field } : {};
+  const keepsKeys = hasFields || (waiter !== undefined && state.type === "stream");
+  const given: Given = fields ? { key, fields } : {};
   const [isOutlasted, shortLived] = [features.has("expiry within a script"), random.pick(KEYS)];
   if ((isOutlasted || features.has("PEXPIRE")) && exists(state.values[shortLived]))
     body.shortenTtl(shortLived, isOutlasted);
@@ -220,7 +221,9 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
     if (n < count) body.add(() => planAny(state, round, given, keepsKeys ? 1 : undefined));
   }
   body.endShortTtls();
-  if (field && !(field in (state.values[key] as object))) return undefined;
+  for (const field of fields ?? [])
+    if (!(field in (state.values[key] as object)))
+      body.add(() => planCommand("HSET", state, round, { key, fields: [field] }));
   if (op === "SPOP") {
     if (!exists(state.values[key])) return undefined;
     body.steps.push([["SPOP", key], oneOf(...Object.keys(state.values[key] as object))]);
@@ -232,12 +235,12 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
   if (waiter && !blocked) return undefined;
   for (const each of KEYS) if (!exists(state.values[each])) state.ttls[each] = 0;
   // Whether the expiry of a field aborts a transaction depends on when the server removes it.
-  const isWatchedToEnd = features.has("WATCH") && isExpiring && !field;
+  const isWatchedToEnd = features.has("WATCH") && isExpiring && !fields;
   const watch = isWatchedToEnd ? key : features.has("WATCH") ? [...body.changed][0] : undefined;
   if (op === "WATCH" && !watch) return undefined;
   const request: RedisCase = {
     ...(isCleared && { clear: key }),
-    ...(isExpiring && { expire: { key, ...(field && { field }) } }),
+    ...(isExpiring && { expire: { key, ...(fields && { fields }) } }),
     ...(watch && { watch }),
     ...(blocked && { blocked: blocked[0] }),
     through,
@@ -245,7 +248,7 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
   };
   // Redis' HSET and HDEL take a field for present until it is removed, and Valkey's do not.
   const replyOf = ([[name], reply]: Prediction<Words>) =>
-    field && (name === "HSET" || name === "HDEL") ? oneOf(0, 1) : reply;
+    fields && (name === "HSET" || name === "HDEL") ? ANY : reply;
   const replies = through === "DISCARD" ? "OK" : body.steps.map(replyOf);
   const exec = watch && (isWatchedToEnd ? oneOf("aborted", WATCHED_LATE) : "aborted");
   return [request, { replies, blocked: blocked?.[1], exec }];

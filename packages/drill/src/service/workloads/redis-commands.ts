@@ -8,6 +8,7 @@ import { requireNoEviction } from "./locks.ts";
 import { pipeline, sendCase } from "./redis-case-steps.ts";
 import { REDIS_COMMANDS, type RedisRequest, redisModel } from "./redis-model.ts";
 import { FIELDS, KEYS, SCRATCH_KEY, TTL_UNIT_MS, type Words } from "./redis-types/draw.ts";
+import { HSETEX_KEEPTTL } from "./redis-types/expiring-hashes.ts";
 import { GROUP, MAX_LISTED } from "./redis-types/streams.ts";
 import { BLOCK_BYTES, BLOCK_LETTERS } from "./redis-types/strings.ts";
 import type { Type } from "./redis-types/types.ts";
@@ -82,7 +83,22 @@ function inBrief(reply: unknown, prefix: string): unknown {
   return JSON.parse(short.replaceAll(/\.{100,}/g, ""));
 }
 
-async function send(channel: RedisChannel, prefix: string, { set, request }: CommandInput<RedisRequest>) {
+/** By operation: the versions that have a bug which would end most of their drills before any fault, and its effect. */
+const KNOWN_BUGS: Readonly<Record<string, readonly [versions: RegExp, effect: string]>> = {
+  // valkey-io/valkey#3036, which Redis 8.8 has too.
+  [HSETEX_KEEPTTL]: [/^(redis_version:8\.|valkey_version:9\.0\.)\S*/m, "lose the value of a field that had expired"],
+  // redis/redis#10767: an assertion fails if the first member is too long for the compact encoding.
+  ZRANGESTORE: [/^redis_version:(6\.2\.\d+|7\.0\.0\b)/m, "crash"],
+};
+
+/** Rejects with `impossible` for such a version. Only an operation that was answered alone becomes part of others. */
+async function requireMended(call: RedisCall, op: string): Promise<void> {
+  const [versions, effect] = KNOWN_BUGS[op] ?? [];
+  const version = versions?.exec(String(await call("INFO", "server")))?.[0].replace("_version:", " ");
+  if (version) throw new DrillError("impossible", `${version} has a known bug, and may ${effect}`);
+}
+
+async function send(channel: RedisChannel, prefix: string, { op, set, request }: CommandInput<RedisRequest>) {
   const inFull = (word: string): string => {
     if (word === "a" || word === "b" || word === SCRATCH_KEY) return prefix + word;
     if (TEXT.test(word)) return word.replaceAll(/./g, (letter) => letter.repeat(BLOCK_BYTES));
@@ -90,6 +106,7 @@ async function send(channel: RedisChannel, prefix: string, { set, request }: Com
   };
   const named = (words: Words) => words.map(String).map(inFull);
   if (request === "probe") return requireNoEviction(channel).then(() => null);
+  await requireMended(channel, op);
   if ("inspect" in request) return inspect(channel, request.inspect, named);
   return "through" in request ? sendCase(channel, request, named) : channel(...named(request));
 }

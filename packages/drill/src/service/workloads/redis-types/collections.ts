@@ -1,4 +1,5 @@
 /** Commands on lists, hashes and sets. */
+import type { Random } from "@coracle/sim";
 import { type Draw, exists, type Key, type Rows, store } from "./draw.ts";
 
 /** The fields of a hash, the scores of a sorted set, or the members of a set, each with 1. */
@@ -9,9 +10,20 @@ const MANY = Array.from({ length: 300 }, (_, n) => `m${n}`);
 const MANY_SHARE = 0.15;
 const ENDS = ["LEFT", "RIGHT"];
 
-/** Mostly one field, and sometimes hundreds. */
-export const drawFields = ({ field, random }: Draw<unknown>): string[] =>
-  random.chance(MANY_SHARE) ? MANY.slice(random.int(MANY.length / 2)) : [field];
+/** Mostly a few fields, and sometimes hundreds. */
+export const drawFields = ({ fields, random }: Draw<unknown>): readonly string[] =>
+  random.chance(MANY_SHARE) ? MANY.slice(random.int(MANY.length / 2)) : fields;
+
+/** Two indexes, which may be negative or beyond the ends, and the items from the one to the other. */
+export function drawSpan<T>(list: readonly T[], random: Random): { indexes: number[]; items: T[] } {
+  const start = random.pick([0, 0, 1, 1, 2, -2, -list.length - 1]);
+  const stop = random.pick([-1, -1, -2, -2, 0, 1, 5, 200, list.length]);
+  return { indexes: [start, stop], items: list.slice(start, stop === -1 ? undefined : stop + 1) };
+}
+
+/** Removes items from one end, and returns them in that order. */
+const popFrom = (list: string[], end: string, count: number): string[] =>
+  end === "LEFT" ? list.splice(0, count) : list.splice(-count).reverse();
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
@@ -27,11 +39,19 @@ export const lists: Rows<string[]> = {
     return [["RPUSH", draw.key, ...items], draw.value.push(...items)];
   },
   LPOP: ({ key, value }) => [["LPOP", key], value.shift() ?? null],
+  "LPOP with a count"({ key, value, random }) {
+    const [end, count] = [random.pick(ENDS), random.pick([1, 2, 100])];
+    return [[end === "LEFT" ? "LPOP" : "RPOP", key, count], exists(value) ? popFrom(value, end, count) : null];
+  },
+  LRANGE({ key, value, random }) {
+    const { indexes, items } = drawSpan(value, random);
+    return [["LRANGE", key, ...indexes], items];
+  },
   LINSERT({ key, value, field, random }) {
     if (value.length === 0) return undefined;
-    const pivot = random.pick(value);
-    value.splice(value.indexOf(pivot) + 1, 0, field);
-    return [["LINSERT", key, "AFTER", pivot, field], value.length];
+    const [pivot, side] = [random.pick(value), random.pick(["BEFORE", "AFTER"])];
+    value.splice(value.indexOf(pivot) + Number(side === "AFTER"), 0, field);
+    return [["LINSERT", key, side, pivot, field], value.length];
   },
   LSET({ key, value, field, random }) {
     if (value.length === 0) return undefined;
@@ -39,10 +59,12 @@ export const lists: Rows<string[]> = {
     value[at] = field;
     return [["LSET", key, at - value.length, field], "OK"];
   },
-  LREM({ values, key, value, field }) {
-    const at = value.lastIndexOf(field);
-    values[key] = value.filter((_, n) => n !== at);
-    return [["LREM", key, -1, field], Number(at >= 0)];
+  LREM({ values, key, value, field, random }) {
+    const count = random.int(5) - 2;
+    const all = [...value.keys()].filter((at) => value[at] === field);
+    const removed = count > 0 ? all.slice(0, count) : all.slice(count);
+    values[key] = value.filter((_, at) => !removed.includes(at));
+    return [["LREM", key, count, field], removed.length];
   },
   RPOPLPUSH({ values, key, other, value }) {
     const moved = value.splice(-1);
@@ -57,27 +79,36 @@ export const lists: Rows<string[]> = {
   },
   RPUSHX: ({ key, value, field }) => [["RPUSHX", key, field], exists(value) ? value.push(field) : 0],
   LMPOP({ values, key, other, random }) {
-    const [source, count] = [exists(values[key]) ? key : other, 1 + random.int(3)];
-    const popped = values[source].splice(0, count);
-    return [["LMPOP", 2, key, other, "LEFT", "COUNT", count], popped.length > 0 ? [source, popped] : null];
+    const [source, end, count] = [exists(values[key]) ? key : other, random.pick(ENDS), 1 + random.int(3)];
+    const popped = popFrom(values[source], end, count);
+    return [["LMPOP", 2, key, other, end, "COUNT", count], popped.length > 0 ? [source, popped] : null];
   },
-  LPOS({ key, value, field }) {
-    const at = value.lastIndexOf(field);
-    return [["LPOS", key, field, "RANK", -1], at < 0 ? null : at];
+  LPOS({ key, value, field, random }) {
+    const [rank, count] = [random.pick([1, 2, -1, -2]), random.pick([undefined, 0, 2])];
+    const all = [...value.keys()].filter((at) => value[at] === field);
+    const found = (rank > 0 ? all : all.reverse()).slice(Math.abs(rank) - 1);
+    const words = ["LPOS", key, field, "RANK", rank];
+    return count === undefined
+      ? [words, found[0] ?? null]
+      : [[...words, "COUNT", count], found.slice(0, count || undefined)];
   },
   LINDEX({ key, value, random }) {
     const at = random.int(2 * value.length + 2) - value.length - 1;
     return [["LINDEX", key, at], value.at(at) ?? null];
   },
   SORT(draw) {
+    const { key, other, value, random } = draw;
+    const [order, limit] = [random.pick([[], ["DESC"]]), random.pick([[], ["LIMIT", 1, 200]])];
     // Redis sorts by bytes if it stores the result, and else by the locale.
-    store(draw, draw.other, draw.value.toSorted());
-    return [["SORT", draw.key, "ALPHA", "STORE", draw.other], draw.value.length];
+    const sorted = order.length > 0 ? value.toSorted().reverse() : value.toSorted();
+    const items = limit.length > 0 ? sorted.slice(1, 201) : sorted;
+    store(draw, other, items);
+    return [["SORT", key, ...limit, ...order, "ALPHA", "STORE", other], items.length];
   },
   LTRIM({ values, key, value, random }) {
-    const [start, stop] = [random.int(2), 2 + random.int(Math.max(6, value.length))];
-    values[key] = value.slice(start, stop + 1);
-    return [["LTRIM", key, start, stop], "OK"];
+    const { indexes, items } = drawSpan(value, random);
+    values[key] = items;
+    return [["LTRIM", key, ...indexes], "OK"];
   },
 };
 
@@ -114,6 +145,7 @@ export const hashes: Rows<Numbers> = {
     add(value, field, value[field] ?? number),
   ],
   HGET: ({ key, value, field }) => [["HGET", key, field], value[field]?.toString() ?? null],
+  HMGET: ({ key, value, fields }) => [["HMGET", key, ...fields], fields.map((each) => value[each]?.toString() ?? null)],
   HDEL: removing("HDEL"),
 };
 
@@ -135,6 +167,11 @@ export const sets: Rows<Numbers> = {
   },
   SREM: removing("SREM"),
   SISMEMBER: ({ key, value, field }) => [["SISMEMBER", key, field], Number(field in value)],
+  SMISMEMBER: ({ key, value, fields }) => [["SMISMEMBER", key, ...fields], fields.map((each) => Number(each in value))],
+  SINTERCARD({ values, key, other, random }) {
+    const [limit, shared] = [random.int(3), Object.keys(values.a).filter((member) => member in values.b)];
+    return [["SINTERCARD", 2, key, other, "LIMIT", limit], Math.min(shared.length, limit || Infinity)];
+  },
   SMOVE({ values, key, other, value, field, random }) {
     const [target, count] = [random.pick([key, other, other]), remove(value, field)];
     if (count > 0) add(values[target], field, 1);

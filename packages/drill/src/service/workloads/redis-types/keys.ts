@@ -1,5 +1,5 @@
 /** Commands on keys of any type. */
-import { type Draw, exists, type Rows, secondsOf, store } from "./draw.ts";
+import { type Draw, exists, expiryHolds, type Rows, secondsOf, store } from "./draw.ts";
 
 const removing =
   (name: string, ...args: readonly number[]): Rows<unknown>[string] =>
@@ -24,10 +24,9 @@ export const anyType: Rows<unknown> = {
     return [["PERSIST", key], Number(hadTtl)];
   },
   "EXPIRE with a condition"({ ttls, key, value, ttl, random }) {
-    const [old, condition] = [ttls[key], random.pick(["NX", "XX", "GT", "LT"] as const)];
-    // Of two times of as many units, the later command's is the later, but only by the server's clock.
-    if (old === ttl) return undefined;
-    const holds = { NX: old === 0, XX: old > 0, GT: old > 0 && ttl > old, LT: old === 0 || ttl < old }[condition];
+    const condition = random.pick(["NX", "XX", "GT", "LT"] as const);
+    const holds = expiryHolds(condition, ttls[key], ttl);
+    if (holds === undefined) return undefined;
     if (holds) ttls[key] = ttl;
     return [["EXPIRE", key, secondsOf(ttl), condition], Number(holds && exists(value))];
   },

@@ -1,6 +1,16 @@
 /** Commands on sorted sets. */
-import { add, drawFields, drawSources, increment, type Numbers, remove, removing, sum } from "./collections.ts";
-import { type Draw, type Rows, store } from "./draw.ts";
+import {
+  add,
+  drawFields,
+  drawSources,
+  drawSpan,
+  increment,
+  type Numbers,
+  remove,
+  removing,
+  sum,
+} from "./collections.ts";
+import { type Draw, exists, type Rows, store, type Words } from "./draw.ts";
 
 type Row = Rows<Numbers>[string];
 
@@ -30,35 +40,56 @@ const storing =
 
 const known = (scores: readonly (number | undefined)[]): number[] => scores.filter((score) => score !== undefined);
 
-const popping =
-  (name: string, at: number): Row =>
-  ({ key, value }) => {
-    const outermost = byScore(value).at(at);
-    if (outermost) remove(value, outermost[0]);
-    return [[name, key], outermost?.map(String) ?? []];
-  };
+const inOrder = (scores: Numbers, isReversed: boolean) => (isReversed ? byScore(scores).reverse() : byScore(scores));
 
-/** Two ranks, which may be negative or beyond the end, and the members from the one to the other. */
-function drawRanks({ value, random }: Draw<Numbers>, isReversed = false) {
-  const [start, stop] = [random.int(3), random.pick([-1, -2, 0, 1, 5, 200])];
-  const ordered = isReversed ? byScore(value).reverse() : byScore(value);
-  return { ranks: [start, stop], members: ordered.slice(start, stop === -1 ? undefined : stop + 1) };
+/** Returns the members with their scores, as a server writes them. */
+function pop(scores: Numbers, end: string, count: number): string[][] {
+  const popped = inOrder(scores, end === "MAX").slice(0, count);
+  for (const [member] of popped) remove(scores, member);
+  return popped.map((pair) => pair.map(String));
 }
 
-export const sortedSets: Rows<Numbers> = {
-  ZADD(draw) {
+const popping =
+  (end: string): Row =>
+  ({ key, value, random }) => {
+    const count = random.pick([[], [], [2], [100]]);
+    return [[`ZPOP${end}`, key, ...count], pop(value, end, count[0] ?? 1).flat()];
+  };
+
+/** The arguments of ZRANGE, by rank or by score, in either direction, and the members that they select. */
+function drawRange(draw: Draw<Numbers>): [words: Words, members: [member: string, score: number][]] {
+  const { value, random } = draw;
+  const direction = random.pick([[], ["REV"]]);
+  const ordered = inOrder(value, direction.length > 0);
+  if (random.chance(0.5)) {
+    const { indexes, items } = drawSpan(ordered, random);
+    return [[...indexes, ...direction], items];
+  }
+  const [[max, due], limit] = [drawDue(draw), random.pick([[], ["LIMIT", 1, 2]])];
+  const members = ordered.filter(([member]) => due.includes(member));
+  const bounds = direction.length > 0 ? [max, "-inf"] : ["-inf", max];
+  return [[...bounds, "BYSCORE", ...direction, ...limit], limit.length > 0 ? members.slice(1, 3) : members];
+}
+
+/** A ZADD with one of the comparisons, if it has any, and its other options drawn each by itself. */
+const adding =
+  (...comparisons: string[]): Row =>
+  (draw) => {
     const { key, value, number, random } = draw;
-    const options = random.pick([[], [], ["NX"], ["XX"]]);
+    const choices = comparisons.length > 0 ? [comparisons, ["", "XX"]] : [["", "", "NX", "XX"]];
+    const options = [...choices, ["", "CH"]].map((choice) => random.pick(choice)).filter(Boolean);
+    const has = (option: string): boolean => options.includes(option);
+    const isTaken = (score: number, old: number | undefined): boolean =>
+      old === undefined ? !has("XX") : !has("NX") && score !== old && !has(score > old ? "LT" : "GT");
     const pairs = drawFields(draw).map((field) => [random.pick([number, 1, -1 - random.int(99)]), field] as const);
-    const taken = pairs.filter(([, field]) => options[0] !== (field in value ? "NX" : "XX"));
-    return [["ZADD", key, ...options, ...pairs.flat()], sum(taken.map(([score, field]) => add(value, field, score)))];
-  },
-  "ZADD with GT or LT"({ key, value, field, number, random }) {
-    const [old, score, option] = [value[field], random.pick([number, 1, -1]), random.pick(["GT", "LT"])];
-    const isChanged = old === undefined || (option === "GT" ? score > old : score < old);
-    if (isChanged) value[field] = score;
-    return [["ZADD", key, option, "CH", score, field], Number(isChanged)];
-  },
+    const taken = pairs.filter(([score, field]) => isTaken(score, value[field]));
+    const added = sum(taken.map(([score, field]) => add(value, field, score)));
+    return [["ZADD", key, ...options, ...pairs.flat()], has("CH") ? taken.length : added];
+  };
+
+export const sortedSets: Rows<Numbers> = {
+  ZADD: adding(),
+  "ZADD with GT or LT": adding("GT", "LT"),
   ZCOUNT(draw) {
     const [max, members] = drawDue(draw);
     return [["ZCOUNT", draw.key, "-inf", max], members.length];
@@ -77,17 +108,25 @@ export const sortedSets: Rows<Numbers> = {
   },
   ZINCRBY: (draw) => [["ZINCRBY", draw.key, draw.number, draw.field], String(increment(draw))],
   ZREM: removing("ZREM"),
-  ZPOPMIN: popping("ZPOPMIN", 0),
-  ZPOPMAX: popping("ZPOPMAX", -1),
-  ZREMRANGEBYRANK(draw) {
-    const { ranks, members } = drawRanks(draw);
-    return [["ZREMRANGEBYRANK", draw.key, ...ranks], sum(members.map(([member]) => remove(draw.value, member)))];
+  ZPOPMIN: popping("MIN"),
+  ZPOPMAX: popping("MAX"),
+  ZMPOP({ values, key, other, random }) {
+    const [source, end, count] = [exists(values[key]) ? key : other, random.pick(["MIN", "MAX"]), 1 + random.int(3)];
+    const popped = pop(values[source], end, count);
+    return [["ZMPOP", 2, key, other, end, "COUNT", count], popped.length > 0 ? [source, popped] : null];
+  },
+  ZREMRANGEBYRANK({ key, value, random }) {
+    const { indexes, items } = drawSpan(byScore(value), random);
+    return [["ZREMRANGEBYRANK", key, ...indexes], sum(items.map(([member]) => remove(value, member)))];
+  },
+  "ZRANGE with options"(draw) {
+    const [words, members] = drawRange(draw);
+    return [["ZRANGE", draw.key, ...words, "WITHSCORES"], members.flat().map(String)];
   },
   ZRANGESTORE(draw) {
-    const options = draw.random.pick([[], ["REV"]]);
-    const { ranks, members } = drawRanks(draw, options.length > 0);
+    const [words, members] = drawRange(draw);
     store(draw, draw.other, Object.fromEntries(members));
-    return [["ZRANGESTORE", draw.other, draw.key, ...ranks, ...options], members.length];
+    return [["ZRANGESTORE", draw.other, draw.key, ...words], members.length];
   },
   // Sums would double again and again, until they are no longer exact.
   ZUNIONSTORE: storing("ZUNIONSTORE", (scores) => known(scores).sort((a, b) => b - a)[0], "AGGREGATE", "MAX"),

@@ -79,6 +79,11 @@ export const streams: Rows<MaybeStream> = {
     const length = random.int(value.entries.length + 2);
     return [["XTRIM", key, "MAXLEN", length], keep(value, length === 0 ? [] : value.entries.slice(-length))];
   }),
+  "XTRIM with MINID": ifCreated(({ key, value, random }) => {
+    const first = random.pick([0, ...value.entries]);
+    const later = value.entries.filter((each) => each >= first);
+    return [["XTRIM", key, "MINID", idOf(first)], keep(value, later)];
+  }),
   XREVRANGE: ifCreated(({ key, value }) => [
     ["XREVRANGE", key, "+", "-", "COUNT", 2],
     entriesOf(value.entries.slice(-2).reverse()),

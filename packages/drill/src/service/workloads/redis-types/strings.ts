@@ -1,28 +1,45 @@
 /** Commands on strings: numbers, and texts so long that a server may store or send them in parts. */
-import { type Draw, KEYS, type Rows, secondsOf, store } from "./draw.ts";
+import { type Draw, drawExpiry, KEYS, type Rows, secondsOf, store, type Words } from "./draw.ts";
 
 /** Keeps a string a number that JavaScript can count with. */
 const MAX_DIGITS = 12;
 
+/** Returns the words of a SET with one of the conditions, and whether that holds. */
+function set(draw: Draw<string>, conditions: readonly string[]): [words: Words, isSet: boolean] {
+  const { key, value, number, ttls, random } = draw;
+  const [condition, expiry] = [random.pick([[], [random.pick(conditions)]]), drawExpiry(draw, "KEEPTTL")];
+  const isSet = condition[0] !== (value ? "NX" : "XX");
+  if (isSet) store(draw, key, String(number), expiry.ttlAfter(ttls[key]));
+  return [
+    [
+      "SET",
+      key,
+      number,
+      ...random.pick([
+        [...condition, ...expiry.words],
+        [...expiry.words, ...condition],
+      ]),
+    ],
+    isSet,
+  ];
+}
+
 export const strings: Rows<string> = {
   SET(draw) {
-    const { key, value, number, ttl, ttls, random } = draw;
-    const options = random.pick([[], ["NX"], ["XX"], ["KEEPTTL"], ["EX", secondsOf(ttl)], ["EX", secondsOf(ttl)]]);
-    const words = ["SET", key, number, ...options];
-    if (options[0] === (value ? "NX" : "XX")) return [words, null];
-    store(draw, key, String(number), options[0] === "KEEPTTL" ? ttls[key] : options[0] === "EX" ? ttl : 0);
-    return [words, "OK"];
+    const [words, isSet] = set(draw, ["NX", "XX"]);
+    return [words, isSet ? "OK" : null];
+  },
+  "SET with EXAT"(draw) {
+    // A server may store the key, although its time is over.
+    store(draw, draw.key, "");
+    return [["SET", draw.key, draw.number, "EXAT", 1], "OK"];
   },
   GETSET(draw) {
     store(draw, draw.key, String(draw.number));
     return [["GETSET", draw.key, draw.number], draw.value || null];
   },
-  "SET with GET"(draw) {
-    const { key, value, number, ttls, random } = draw;
-    const options = random.pick([[], ["XX"], ["KEEPTTL"]]);
-    if (value || options[0] !== "XX") store(draw, key, String(number), options[0] === "KEEPTTL" ? ttls[key] : 0);
-    return [["SET", key, number, ...options, "GET"], value || null];
-  },
+  // Redis takes GET together with NX only from version 7 on.
+  "SET with GET": (draw) => [[...set(draw, ["XX"])[0], "GET"], draw.value || null],
   SETNX({ values, key, value, number }) {
     values[key] ||= String(number);
     return [["SETNX", key, number], Number(!value)];
@@ -32,11 +49,10 @@ export const strings: Rows<string> = {
     return [["SETEX", draw.key, secondsOf(draw.ttl), draw.number], "OK"];
   },
   GETEX(draw) {
-    const { key, value, ttl, ttls, random } = draw;
-    const options = random.pick([[], ["PERSIST"], ["EX", secondsOf(ttl)], ["EXAT", 1]]);
-    if (options[0] === "EXAT") store(draw, key, "");
-    else if (options[0]) ttls[key] = options[0] === "EX" ? ttl : 0;
-    return [["GETEX", key, ...options], value || null];
+    const { key, value, ttls, random } = draw;
+    const [expiry, isOver] = [drawExpiry(draw, "PERSIST"), random.chance(0.2)];
+    store(draw, key, isOver ? "" : value, expiry.ttlAfter(ttls[key]));
+    return [["GETEX", key, ...(isOver ? ["EXAT", 1] : expiry.words)], value || null];
   },
   INCRBY({ values, key, value, number }) {
     values[key] = String(Number(value) + number);

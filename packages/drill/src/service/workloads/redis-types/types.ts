@@ -2,7 +2,18 @@
 import type { Round } from "../../../client-workload.ts";
 import type { Prediction } from "../commands.ts";
 import { hashes, lists, sets } from "./collections.ts";
-import { type Draw, exists, FIELDS, KEYS, type Key, type Keys, type Rows, store, type Words } from "./draw.ts";
+import {
+  type Draw,
+  drawSome,
+  exists,
+  FIELDS,
+  KEYS,
+  type Key,
+  type Keys,
+  type Rows,
+  store,
+  type Words,
+} from "./draw.ts";
 import { expiringHashes } from "./expiring-hashes.ts";
 import { anyType } from "./keys.ts";
 import { sortedSets } from "./sorted-sets.ts";
@@ -38,8 +49,8 @@ export interface State extends Keys {
 
 const OWN_TYPE_SHARE = 0.75;
 
-/** Arguments that are not to be drawn. */
-export type Given = Partial<Pick<Draw<unknown>, "key" | "field">>;
+/** The key, and its fields that have just expired, from which to draw. */
+export type Given = Partial<Pick<Draw<unknown>, "key" | "fields">>;
 
 export const otherKey = (key: Key): Key => (key === "a" ? "b" : "a");
 export const clear = (state: State, key: Key): void => store(state, key, TYPES[state.type].empty);
@@ -48,8 +59,19 @@ export function planCommand(op: string, state: State, round: Round, given: Given
   const { random, value } = round;
   const { name: typeName, rows, empty } = TYPES[state.type];
   const row = rows[op] ?? anyType[op];
-  const { key = random.pick(KEYS), field = random.pick(FIELDS) } = given;
-  const drawn = { key, other: otherKey(key), field, number: value(), ttl: 2 + random.int(3), random };
+  const key = given.key ?? random.pick(KEYS);
+  const fields = drawSome(given.fields ?? FIELDS, random);
+  const [field, ttl] = [random.pick(fields), 2 + random.int(3)];
+  const drawn = {
+    key,
+    other: otherKey(key),
+    field,
+    fields,
+    number: value(),
+    ttl,
+    random,
+    mayBeExpired: "fields" in given,
+  };
   const prediction = row?.({ ...state, ...drawn, value: state.values[key], empty, typeName });
   for (const each of KEYS) if (!exists(state.values[each])) state.ttls[each] = 0;
   return prediction;
