@@ -5,7 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Random } from "@coracle/sim";
-import { freePorts, program, testSeed, until } from "@coracle/testing";
+import { freePorts, program, programIn, testSeed, until } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { checkCommands } from "../src/anomalies/commands.ts";
 import { junitOf, pageOf, serviceDrill, summaryOf, verdictOf } from "../src/index.ts";
@@ -13,15 +13,17 @@ import { concludeReport } from "../src/report.ts";
 import { EtcdChannel } from "../src/service/etcd.ts";
 import { RedisConnection } from "../src/service/redis.ts";
 import { planCommands } from "../src/service/workloads/commands.ts";
-import { ETCD_COMMANDS, etcdModel } from "../src/service/workloads/etcd-cases.ts";
+import { etcdCompactions, planCompactions } from "../src/service/workloads/compactions.ts";
+import { ENDLESS_TXN, ETCD_COMMANDS, etcdModel } from "../src/service/workloads/etcd-cases.ts";
 import { etcdCommands } from "../src/service/workloads/etcd-commands.ts";
+import { requireMended } from "../src/service/workloads/etcd-requests.ts";
 import { redisCommands } from "../src/service/workloads/redis-commands.ts";
 import { REDIS_COMMANDS, redisModel } from "../src/service/workloads/redis-model.ts";
 import { etcdWatches } from "../src/service/workloads/watches.ts";
 import { chooseWorkloads, startWorkloads } from "../src/workload-run.ts";
 
 /** Fields expire only from Redis 7.4 on. */
-const IN_REDIS_7 = REDIS_COMMANDS.filter((op) => !/^H(EXPIRE|PERSIST|[GS]ETEX|PTTL)|of a field/.test(op));
+const IN_REDIS_7 = REDIS_COMMANDS.filter((op) => !/^H(EXPIRE|EXISTS|PERSIST|[GS]ETEX|GETDEL|PTTL)|of a field/.test(op));
 
 const SERVERS = {
   redis: { name: "redis-server", ready: /Ready to accept/, argsOf: (port) => ["--bind", "127.0.0.1", "--port", port] },
@@ -37,8 +39,10 @@ const SERVERS = {
 };
 
 /** Resolves with the port once the server itself says that it listens there. */
-async function serve(onTestFinished, protocol: keyof typeof SERVERS, ...args: string[]): Promise<number> {
-  const { name, ready, argsOf } = SERVERS[protocol];
+const serve = (onTestFinished, protocol: keyof typeof SERVERS, ...args: string[]): Promise<number> =>
+  serveProgram(onTestFinished, SERVERS[protocol], ...args);
+
+async function serveProgram(onTestFinished, { name, ready, argsOf }, ...args: string[]): Promise<number> {
   const [ports, cwd] = [await freePorts(2), await mkdtemp(join(tmpdir(), "workloads-"))];
   const server = spawn(name, [...argsOf(...ports.map(String)), ...args], { cwd });
   const closed = once(server, "close");
@@ -203,34 +207,68 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
   90_000,
 );
 
-/** Sends the operations of one client of `commands` without pauses. Resolves with the wrong results. */
-async function sendCommands(model, { perform }, operations: string[], channel, count: number) {
+/** Sends the operations of a workload's first client without pauses. Resolves with the wrong results. */
+async function send(plan, { perform }, operations: string[], channel, count: number) {
   let values = 0;
-  const round = { random: new Random(testSeed), operations, value: () => ++values };
-  const [script] = planCommands(model, round).clients;
+  const [script] = plan({ random: new Random(testSeed), operations, value: () => ++values }).clients;
   const history = [];
   for (let step = script.next(); history.length < count; ) {
-    const output = await perform(channel, "model", step.value, new AbortController().signal);
+    const output = await perform(channel, "drill:model", step.value, new AbortController().signal);
     history.push({ input: step.value, output, calledAt: 0, returnedAt: 0 });
     step = script.next({ kind: "done", output });
   }
-  return checkCommands(history).map(({ sentence }) => sentence);
+  return checkCommands(history).map(
+    ({ sentence, operations }) => `${sentence} ${JSON.stringify(operations.at(-1).input.request)}`,
+  );
 }
 
-it.runIf(program("redis-server")).concurrent(
-  "the model of Redis predicts a real one",
-  async ({ onTestFinished }) => {
-    const target = { host: "127.0.0.1", port: await serve(onTestFinished, "redis") };
-    const [call, waiter, watcher] = [0, 1, 2].map(() => {
-      const connection = new RedisConnection({});
-      onTestFinished(connection.close);
-      return (...words) => connection.command(target, ...words);
+const sendCommands = (model, ...rest) => send((round) => planCommands(model, round), ...rest);
+
+it.for([
+  ["the Redis on the PATH", program("redis-server"), IN_REDIS_7],
+  [
+    "Redis 7.4",
+    programIn("REDIS_7_4", "redis-server 7.4"),
+    REDIS_COMMANDS.filter((op) => !/^H([GS]ETEX|GETDEL)/.test(op)),
+  ],
+  ["Redis 8", programIn("REDIS_8", "redis-server 8"), REDIS_COMMANDS.filter((op) => op !== "HSETEX with KEEPTTL")],
+  ["Valkey 9", programIn("VALKEY_9", "valkey-server 9"), REDIS_COMMANDS],
+])("the model predicts %s", { timeout: 90_000 }, async ([, name, operations], { onTestFinished, skip }) => {
+  if (!name) skip();
+  const target = { host: "127.0.0.1", port: await serveProgram(onTestFinished, { ...SERVERS.redis, name }) };
+  const [call, waiter, watcher] = [0, 1, 2].map(() => {
+    const connection = new RedisConnection({});
+    onTestFinished(connection.close);
+    return (...words) => connection.command(target, ...words);
+  });
+  const channel = Object.assign(call, { other: async (purpose: string) => ({ waiter, watcher })[purpose] });
+  expect(await sendCommands(redisModel, redisCommands, operations, channel, 1500)).toEqual([]);
+});
+
+it.each([
+  ["ZRANGESTORE", "redis_version:6.2.6", "redis_version:7.0.15"],
+  ["HSETEX with KEEPTTL", "redis_version:8.8.0", "redis_version:7.4.1"],
+  ["HSETEX with KEEPTTL", "valkey_version:9.0.0", "valkey_version:9.1.0"],
+])("%s is not sent to %s, but to %s", async (op, affected, other) => {
+  const sendTo = (version: string) =>
+    redisCommands.perform(async (name) => (name === "INFO" ? `# Server\r\n${version}\r\n` : 1), "k", {
+      op,
+      set: 0,
+      request: [op],
     });
-    const channel = Object.assign(call, { other: async (purpose: string) => ({ waiter, watcher })[purpose] });
-    expect(await sendCommands(redisModel, redisCommands, IN_REDIS_7, channel, 1500)).toEqual([]);
-  },
-  90_000,
-);
+  await expect(sendTo(affected)).rejects.toMatchObject({ code: "impossible" });
+  expect(await sendTo(other)).toEqual({ reply: 1 });
+});
+
+it.each([
+  [15220, ["3.3.27", "3.4.30", "3.5.12"], ["3.4.31", "3.5.13", "3.6.0"]],
+  [18089, ["3.4.35", "3.5.17"], ["3.4.36", "3.5.18", "3.6.0-rc.1"]],
+  [22376, ["3.4.34", "3.5.16", "3.6.4"], ["3.4.33", "3.5.15"]],
+])("etcd's bug %i is in %j, and not in %j", async (issue, affected, others) => {
+  const check = (version: string) => requireMended({ call: async () => ({ version }) }, issue);
+  for (const version of affected) await expect(check(version)).rejects.toThrow(`etcd#${issue}`);
+  for (const version of others) await expect(check(version)).resolves.toBeUndefined();
+});
 
 describe.runIf(program("etcd")).concurrent("a real etcd", { timeout: 90_000 }, () => {
   async function connect(onTestFinished) {
@@ -241,6 +279,47 @@ describe.runIf(program("etcd")).concurrent("a real etcd", { timeout: 90_000 }, (
 
   it("does what its model predicts", async ({ onTestFinished }) => {
     expect(await sendCommands(etcdModel, etcdCommands, ETCD_COMMANDS, await connect(onTestFinished), 1000)).toEqual([]);
+  });
+
+  const compactions = (channel, operations: string[], count: number) =>
+    send(
+      (round) => planCompactions(round, () => Number.NaN),
+      etcdCompactions({ allowCompaction: true }),
+      operations,
+      channel,
+      count,
+    );
+
+  it("keeps what the model predicts at each compaction, also after ranges without an end", async ({
+    onTestFinished,
+    skip,
+  }) => {
+    const channel = await connect(onTestFinished);
+    await requireMended(channel, 22376).catch(() => skip());
+    const operations = ["Compact", "Range at the compacted revision", "Range before it", ENDLESS_TXN];
+    await channel.call("KV/Put", { key: "drill:probe", value: "1" });
+    expect(await compactions(channel, operations, 1000)).toEqual([]);
+    expect((await channel.call("KV/Range", { key: "drill:probe" })).count).toBe(1);
+  });
+
+  it.for([
+    ["theirs", "before the count", "the store has keys of others"],
+    ["drill:~z", "before the count", "other keys follow"],
+    ["theirs", "just before the request", "other keys follow"],
+  ])("gets no deletion without an end if %s is written %s", async ([key, when, reason], { onTestFinished }) => {
+    const channel = await connect(onTestFinished);
+    const write = () => channel.call("KV/Put", { key, value: "1" });
+    if (when === "before the count") await write();
+    const call = async (method, request) => {
+      if (method === "KV/Txn" && request.compare[0].rangeEnd === "\0") await write();
+      return channel.call(method, request);
+    };
+    const txn = { compare: [], success: [{ deleteRange: { key: "a", rangeEnd: "\0" } }] };
+    const input = { op: ENDLESS_TXN, set: 0, request: { txn } };
+    await expect(etcdCompactions({ allowCompaction: true }).perform({ call }, "drill:model", input)).rejects.toThrow(
+      reason,
+    );
+    expect((await channel.call("KV/Range", { key })).count).toBe(1);
   });
 
   it("is not compacted if it has keys of others, or is on a real cluster", async ({ onTestFinished }) => {

@@ -85,7 +85,8 @@ function workloadsOf(options: ServiceOptions): NonNullable<DrillPlugin["workload
   const { client, consistentReads = "all", allowCompaction } = options;
   const mayBeStale = consistentReads === "none";
   if (client === "redis") return redisWorkloads({ ...redisEndpoint(options), mayBeStale });
-  if (client === "etcd") return etcdWorkloads({ needsLeader: consistentReads !== "all", mayBeStale, allowCompaction });
+  if (client === "etcd")
+    return etcdWorkloads({ needsLeader: consistentReads !== "all", mayBeStale, allowCompaction, mayBeEtcd: true });
   return typeof client === "string" ? {} : moduleWorkloads(client.workloads);
 }
 

@@ -15,6 +15,7 @@ import {
   KEYS,
   LEASE_SECONDS,
   learnRevision,
+  NO_END,
   pairsAt,
   within,
 } from "./etcd-model.ts";
@@ -33,9 +34,13 @@ function drawKeys(random: Random): KeyRange {
   return random.pick([{ key: KEYS[first] as string }, { key: KEYS[first] as string, rangeEnd }, ALL_KEYS]);
 }
 
+type DrawKeys = typeof drawKeys;
+
+const drawEndlessKeys: DrawKeys = (random) => ({ key: random.pick(KEYS), rangeEnd: NO_END });
+
 /** Options that need no revisions, which are not known yet after a transaction's own writes. */
-const drawPlainRange = (random: Random): RangeRequest => ({
-  ...drawKeys(random),
+const drawPlainRange = (random: Random, draw = drawKeys): RangeRequest => ({
+  ...draw(random),
   limit: random.int(4),
   ...sometimes(random, { sortOrder: "descending" as const }),
   ...random.pick([{}, {}, {}, { keysOnly: true }, { keysOnly: true }, { countOnly: true }]),
@@ -68,8 +73,8 @@ function drawPut(state: State, { random, value }: Round, key = random.pick(KEYS)
 }
 
 /** Its operand is at or beside the actual one, where mistakes show. */
-function drawCompare(state: State, random: Random): Compare {
-  const keys = random.chance(OPTION_SHARE) ? drawKeys(random) : { key: random.pick(KEYS) };
+function drawCompare(state: State, random: Random, draw: DrawKeys): Compare {
+  const keys = random.chance(OPTION_SHARE) ? draw(random) : { key: random.pick(KEYS) };
   const target = random.pick(Object.keys(FIELD_OF) as Compare["target"][]);
   const result = random.pick(["equal", "greater", "less", "notEqual"] as const);
   if (target === "LEASE") return { ...keys, target, result, lease: random.pick([...state.leases, NO_LEASE]) };
@@ -78,29 +83,42 @@ function drawCompare(state: State, random: Random): Compare {
   return { ...keys, target, result, [FIELD_OF[target]]: target === "VALUE" ? String(operand) : operand };
 }
 
-/** Writes only the keys `free`, and none of them twice. Each read must see the writes before it. */
-function drawBranch(state: State, round: Round, free: readonly string[], mayNest: boolean): RequestOp[] {
+/** Of a transaction: the keys that it may write, whether it may have another in it, and what its ranges are. */
+interface Scope {
+  readonly free: readonly string[];
+  readonly mayNest: boolean;
+  readonly draw: DrawKeys;
+}
+
+/** Writes no key twice, unless etcd allows that. Each read must see the writes before it. */
+function drawBranch(state: State, round: Round, { free, mayNest, draw }: Scope): RequestOp[] {
   const { random } = round;
-  const keys = drawKeys(random);
-  const isDeleting = random.chance(OPTION_SHARE) && KEYS.every((key) => free.includes(key) || !covers(keys, key));
-  const left = free.filter((key) => !isDeleting || !covers(keys, key));
-  const written = left.filter(() => random.chance(0.4));
-  const others = left.filter((key) => !written.includes(key));
+  const keys = draw(random);
+  const isDeleting = random.chance(0.5) && KEYS.every((key) => free.includes(key) || !covers(keys, key));
+  const kept = free.filter((key) => !isDeleting || !covers(keys, key));
+  // A put may follow a deletion of its key only if that range has no end.
+  const written = (keys.rangeEnd === NO_END ? free : kept).filter(() => random.chance(0.4));
+  const left = { ...state, pairs: state.pairs.filter(({ key }) => kept.includes(key)) };
+  const nested = { free: kept.filter((key) => !written.includes(key)), mayNest: false, draw };
   return [
     drawRange(state, random),
     ...(isDeleting ? [{ deleteRange: { ...keys, prevKv: random.chance(0.8) } }] : []),
-    ...written.map((key) => drawPut(state, round, key)),
-    ...(mayNest && random.chance(OPTION_SHARE) ? [{ txn: drawTxn(state, round, others, false) }] : []),
-    { range: drawPlainRange(random) },
+    ...written.map((key) => drawPut(left, round, key)),
+    ...(mayNest && random.chance(OPTION_SHARE) ? [{ txn: drawTxn(state, round, nested) }] : []),
+    { range: drawPlainRange(random, draw) },
   ];
 }
 
-function drawTxn(state: State, round: Round, free = KEYS, mayNest = true): TxnRequest {
+function drawTxn(state: State, round: Round, scope: Scope): TxnRequest {
   // A nested one begins after other writes, so its first read can't be drawn for this state.
-  const branch = () => drawBranch(state, round, free, mayNest).slice(mayNest ? 0 : 1);
-  const compare = Array.from({ length: 1 + round.random.int(2) }, () => drawCompare(state, round.random));
+  const branch = () => drawBranch(state, round, scope).slice(scope.mayNest ? 0 : 1);
+  const compare = Array.from({ length: 1 + round.random.int(2) }, () => drawCompare(state, round.random, scope.draw));
   return { compare, success: branch(), failure: branch() };
 }
+
+const drawingTxn = (draw: DrawKeys) => (state: State, round: Round) => ({
+  txn: drawTxn(state, round, { free: KEYS, mayNest: true, draw }),
+});
 
 /** Undefined if it would deliver nothing, since it could then never end. */
 export function drawWatch(state: State, random: Random, startRevision: number) {
@@ -122,7 +140,7 @@ const DRAWS: Record<string, (state: State, round: Round) => EtcdRequest | undefi
     ifAny(state.past && random.chance(0.5) ? [state.past] : state.history, random, ({ revision }) =>
       drawRange(state, random, revision),
     ),
-  Txn: (state, round) => ({ txn: drawTxn(state, round) }),
+  Txn: drawingTxn(drawKeys),
   LeaseGrant: ({ leases }) => (leases.length < MAX_LEASES ? { grant: LEASE_SECONDS } : undefined),
   LeaseRevoke: ({ leases }, { random }) => ifAny(leases, random, (revoke) => ({ revoke })),
   LeaseTimeToLive: ({ leases }, { random }) => ifAny(leases, random, (keysOf) => ({ keysOf })),
@@ -132,13 +150,16 @@ const DRAWS: Record<string, (state: State, round: Round) => EtcdRequest | undefi
 
 export const ETCD_COMMANDS = Object.keys(DRAWS);
 
+/** It reads and deletes up to the end of the keyspace, so it is only for keys after which there are no others. */
+export const ENDLESS_TXN = "Txn with ranges without an end";
+
 export const etcdModel: DataModel<State, EtcdRequest> = {
   favourites: ["Put", "Txn", "Put", "LeaseGrant", "Put", "Txn", "Put", "Range"],
   // Few, so that many requests meet the same lease.
   kinds: 2,
   create: emptyState,
   plan(op, state, round) {
-    const request = DRAWS[op]?.(state, round);
+    const request = (op === ENDLESS_TXN ? drawingTxn(drawEndlessKeys) : DRAWS[op])?.(state, round);
     return request && [request, applyEtcd(state, request)];
   },
   inspect: (state) => [{ range: ALL_KEYS }, applyEtcd(state, { range: ALL_KEYS })],

@@ -6,12 +6,14 @@ import type { EtcdChannel } from "../etcd.ts";
 import type { RequestOp, ResponseOp } from "../etcd-messages.ts";
 import type { EtcdCommands } from "./client.ts";
 import { ETCD_COMMANDS } from "./etcd-cases.ts";
-import type { EtcdRequest, ModelEvent } from "./etcd-model.ts";
+import { type EtcdRequest, type ModelEvent, NO_END } from "./etcd-model.ts";
 import { eventsIn, revisionOf } from "./etcd-requests.ts";
 
 /** Changes each key and each end of a range, at any depth. */
 const mapKeys = <T>(value: T, change: (key: string) => string): T =>
-  JSON.parse(JSON.stringify(value), (name, each) => (name === "key" || name === "rangeEnd" ? change(each) : each));
+  JSON.parse(JSON.stringify(value), (name, each) =>
+    (name === "key" || name === "rangeEnd") && each !== NO_END ? change(each) : each,
+  );
 
 export const isCompacted = (error: unknown): boolean => reasonOf(error).includes("revision has been compacted");
 

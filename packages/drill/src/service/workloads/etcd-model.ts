@@ -5,6 +5,8 @@ import { NO_LEASE } from "../etcd-messages.ts";
 
 export const KEYS = ["a", "b", "c", "d"];
 export const ALL_KEYS = { key: "a", rangeEnd: "e" };
+/** As the end of a range, this stands for all keys from its first one on. */
+export const NO_END = "\0";
 /** Far longer than a round. */
 export const LEASE_SECONDS = 900;
 export const HISTORY_REVISIONS = 8;
@@ -26,7 +28,7 @@ export interface ModelEvent {
   readonly revision: number;
   readonly key: string;
   readonly kv: Pair | undefined;
-  readonly prevKv: Pair | undefined;
+  readonly prevKv: Pair | typeof ANY | undefined;
 }
 
 /** A revision that has changed the keys. */
@@ -48,7 +50,7 @@ export interface State {
 export const emptyState = (): State => ({ pairs: [], leases: [], history: [] });
 
 export const covers = ({ key, rangeEnd }: KeyRange, other: string): boolean =>
-  rangeEnd ? other >= key && other < rangeEnd : other === key;
+  rangeEnd ? other >= key && (rangeEnd === NO_END || other < rangeEnd) : other === key;
 export const within = (pairs: readonly Pair[], range: KeyRange): Pair[] =>
   pairs.filter(({ key }) => covers(range, key));
 
@@ -145,10 +147,16 @@ export function learnRevision(state: State, before: State, revision: number): vo
     createRevision: known(pair.createRevision),
     modRevision: known(pair.modRevision),
   }));
-  const events = KEYS.map((key) => {
+  const events = KEYS.flatMap((key): ModelEvent[] => {
     const [[kv], [prevKv]] = [within(pairs, { key }), within(before.pairs, { key })];
-    return { revision, key, kv, prevKv };
-  }).filter(({ kv, prevKv }) => kv?.modRevision !== prevKv?.modRevision);
+    if (kv?.modRevision === prevKv?.modRevision) return [];
+    if (!kv || !prevKv || kv.createRevision === prevKv.createRevision) return [{ revision, key, kv, prevKv }];
+    // It was deleted and created again. Versions of etcd differ in what they take for the pair before the put.
+    return [
+      { revision, key, kv: undefined, prevKv },
+      { revision, key, kv, prevKv: ANY },
+    ];
+  });
   state.pairs = pairs;
   if (events.length > 0) state.history = [...state.history, { revision, pairs, events }].slice(-HISTORY_REVISIONS);
 }

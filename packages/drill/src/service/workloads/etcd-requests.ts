@@ -31,14 +31,26 @@ export function eventsIn(reply: Response<"Watch/Watch">): readonly Event[] {
   return reply.events;
 }
 
-/**
- * Rejects with `impossible` if the member's version of etcd has this bug, which is mended in 3.4.36 and 3.5.18. Every
- * drill of such a version would end with it, before any fault.
- */
-export async function requireMended(etcd: EtcdChannel, issue: number): Promise<void> {
+type Version = readonly [minor: number, patch: number];
+
+const isBefore = ([minor, patch]: Version, patchOf34: number, patchOf35: number): boolean =>
+  minor < 4 || (minor === 4 && patch < patchOf34) || (minor === 5 && patch < patchOf35);
+
+/** Whether a version of etcd 3 has the bug with this number, by etcd's CHANGELOG-3.4.md and CHANGELOG-3.5.md. */
+const KNOWN_BUGS = {
+  // The mend in 3.4.25 and 3.5.8 withheld some notifications until these.
+  15220: (version: Version) => isBefore(version, 31, 13),
+  // The mend in 3.4.34 and 3.5.16 did not outlast a restart until these (19179).
+  18089: (version: Version) => isBefore(version, 36, 18),
+  // It came with the first mend of 18089, and is open.
+  22376: (version: Version) => !isBefore(version, 34, 16),
+};
+
+/** Rejects with `impossible` if the member's version of etcd has this bug. It would end every drill before any fault. */
+export async function requireMended(etcd: EtcdChannel, issue: keyof typeof KNOWN_BUGS): Promise<void> {
   const { version } = await etcd.call("Maintenance/Status", {});
   const [major, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
-  if (major === 3 && (minor < 4 || (minor === 4 && patch < 36) || (minor === 5 && patch < 18)))
+  if (major === 3 && KNOWN_BUGS[issue]([minor, patch]))
     throw new DrillError("impossible", `etcd ${version} may have the known bug etcd-io/etcd#${issue}`);
 }
 

@@ -23,7 +23,7 @@ import {
   workloadClient,
 } from "./client.ts";
 import { planCommands } from "./commands.ts";
-import { COMPACTION_CHECKS, etcdCompactions, planCompactions } from "./compactions.ts";
+import { COMPACTION_CHECKS, type CompactionOptions, etcdCompactions, planCompactions } from "./compactions.ts";
 import { etcdCounters, planCounters, redisCounters } from "./counters.ts";
 import { type EtcdOptions, etcdEndpoint, moduleEndpoint } from "./endpoints.ts";
 import { ETCD_COMMANDS, etcdModel } from "./etcd-cases.ts";
@@ -168,11 +168,9 @@ export function redisWorkloads(options: RedisOptions): Workloads {
   };
 }
 
-export interface EtcdWorkloadOptions extends Promises, EtcdOptions {
+export interface EtcdWorkloadOptions extends Promises, EtcdOptions, CompactionOptions {
   /** Set if a renewal of a lease holds through a failover. In etcd it does not: only the leader learns of it. */
   readonly replicatesRenewals?: boolean;
-  /** Lets the drill compact and defragment any store. Default: only one on the embedded cluster without others' keys. */
-  readonly allowCompaction?: boolean | undefined;
 }
 
 /** The workloads for a service that speaks etcd's protocol. Its leases must not depend on the time of day. */
@@ -205,7 +203,7 @@ export function etcdWorkloads(options: EtcdWorkloadOptions = {}): Workloads {
         leftOut: options.replicatesRenewals ? {} : { LeaseTimeToLive: "etcd's leader answers it without a quorum" },
         plan: (round) => planCommands(etcdModel, round),
       }),
-      compactions: row(etcdCompactions(options.allowCompaction === true), {
+      compactions: row(etcdCompactions(options), {
         ...COMMANDS,
         optional: COMPACTION_CHECKS,
         whyNotRun: ({ isEmbedded }) =>
