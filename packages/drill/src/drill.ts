@@ -211,6 +211,7 @@ async function runRound(options: RunDrillOptions & Round): Promise<DrillReport> 
       downtime: downtimeOf(run.reports),
       operations: recorder.counts,
       ...checkHistory(recorder.history, options.plugin, recorder.lastWrites, recorder.refusedWrites, {
+        accept: options.accept,
         onProgress: checkProgress(options.report),
       }),
       unread,

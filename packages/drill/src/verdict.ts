@@ -3,7 +3,15 @@
  * acknowledged. Pure functions.
  */
 import { type Model, type Operation, operationsByKey } from "@coracle/sim";
-import { type Anomaly, type Diagnosis, type Loss, type RecordedOperation, rankAnomalies } from "./anomalies/anomaly.ts";
+import { isAccepted } from "./accepted.ts";
+import {
+  type Anomaly,
+  type Diagnosis,
+  type Finding,
+  type Loss,
+  type RecordedOperation,
+  rankAnomalies,
+} from "./anomalies/anomaly.ts";
 import { type Classifier, classifierOf } from "./anomalies/classify.ts";
 import { lostWrite, notLinearizable } from "./anomalies/findings.ts";
 import { isFinal } from "./anomalies/order.ts";
@@ -22,13 +30,15 @@ export interface HistoryVerdict<In = unknown, Out = unknown> {
   readonly isLinearizable: boolean;
   /** The keys whose check has reached its limit. Absent if there are none. */
   readonly undecided?: readonly string[];
-  /** The shortest non-linearizable prefix of any key's history. */
+  /** The shortest non-linearizable prefix of any key's history. Keys with only accepted anomalies come last. */
   readonly badHistory: readonly Operation<In, Out>[];
 }
 
 type HistoryRules<State, In, Out> = Pick<DrillPlugin<State, In, Out>, "model" | "simplify" | "lostWrites">;
 
 export interface CheckOptions {
+  /** The kinds of anomaly that the user has accepted. They are still found. */
+  readonly accept?: readonly string[] | undefined;
   /** The limit of each key's check. */
   readonly maxSteps?: number;
   /** Called before each key, and during a long check. */
@@ -47,10 +57,9 @@ export function checkHistory<State, In, Out>(
   rules: HistoryRules<State, In, Out>,
   lastWrites: ReadonlyMap<string, Operation<In, Out>>,
   refused: readonly RecordedOperation<In, Out>[] = [],
-  { maxSteps = MAX_STEPS, onProgress }: CheckOptions = {},
+  { maxSteps = MAX_STEPS, onProgress, accept }: CheckOptions = {},
 ): HistoryVerdict<In, Out> {
-  const diagnoses: Diagnosis[] = [];
-  let badHistory: readonly Operation<In, Out>[] = [];
+  const diagnoses: (Diagnosis & { readonly key: string; readonly prefix: readonly Operation<In, Out>[] })[] = [];
   let classifier: Classifier | undefined;
   const undecided: string[] = [];
   const histories = [...operationsByKey(history)];
@@ -62,15 +71,22 @@ export function checkHistory<State, In, Out>(
     const verdict = checkKey(operations, rules.model, { maxSteps: steps, onProgress: show });
     if (verdict.isLinearizable === undefined) undecided.push(key);
     if (verdict.isLinearizable !== false) continue;
-    if (badHistory.length === 0 || verdict.operations.length < badHistory.length) badHistory = verdict.operations;
     classifier ??= classifierOf(rules.model, history, refused);
     const { findings, losses } = rules.lostWrites
       ? diagnosisOf(rules.lostWrites(all), all)
       : (classifier.diagnose(key, all) ?? diagnosisOf(lostAtEnd(operations, rules.model, lastWrites.get(key)), all));
-    diagnoses.push({ findings: findings.length > 0 ? findings : [notLinearizable(verdict.operations)], losses });
+    const prefix = verdict.operations;
+    diagnoses.push({ key, prefix, findings: findings.length > 0 ? findings : [notLinearizable(prefix)], losses });
   }
   const losses = diagnoses.flatMap((each) => each.losses);
-  const findings = [...diagnoses.flatMap((each) => each.findings), ...(classifier?.acrossKeys(losses) ?? [])];
+  const acrossKeys = classifier?.acrossKeys(losses) ?? [];
+  const findings = [...diagnoses.flatMap((each) => each.findings), ...acrossKeys];
+  const isOpen = (finding: Finding): boolean => !isAccepted(finding, accept);
+  const involved = acrossKeys.filter(isOpen).flatMap(({ operations }) => operations.map(({ key }) => key));
+  const open = diagnoses.filter((each) => each.findings.some(isOpen) || involved.includes(each.key));
+  const [badHistory = []] = (open.length > 0 ? open : diagnoses)
+    .map(({ prefix }) => prefix)
+    .sort((a, b) => a.length - b.length);
   const lostWrites = losses.map(lostWriteOf).sort((a, b) => a.acknowledgedAtMs - b.acknowledgedAtMs);
   const lost = [...new Set(lostWrites.map(({ key }) => key))];
   return {

@@ -2,6 +2,8 @@ import { expect, it } from "vitest";
 import { isAccepted, requireAcceptable } from "../src/accepted.ts";
 import { junitOf } from "../src/junit.ts";
 import { concludeReport, verdictOf } from "../src/report.ts";
+import { serviceDrill } from "../src/service/service.ts";
+import { checkHistory } from "../src/verdict.ts";
 import { startWorkloads } from "../src/workload-run.ts";
 import { quietFacts } from "./quiet-facts.ts";
 
@@ -43,6 +45,30 @@ it("an accepted anomaly stays in the verdict and in JUnit, and hides no other", 
     anomalies: [finding("lost-write", "set"), ...facts.anomalies],
   });
   expect(worse.broken.join()).toMatch(/lost on the key k.*Found: lost write\.$/);
+});
+
+it.each([
+  ["corrupt-value", "The history of stale is not linearizable. Found: stale read."],
+  ["stale-read", "The history of corrupt is not linearizable. Found: corrupt value."],
+])("with %s accepted, the verdict names a key that has another anomaly", (kind, verdict) => {
+  const steps = [
+    ["corrupt", { op: "get" }, "never written"],
+    ["stale", { op: "set", value: "1" }, "OK"],
+    ["stale", { op: "set", value: "2" }, "OK"],
+    ["stale", { op: "get" }, "1"],
+    ["stale", { op: "get" }, "2"],
+  ];
+  const history = steps.map(([key, input, output], n) => ({
+    client: "c",
+    key,
+    input,
+    output,
+    calledAt: 2 * n,
+    returnedAt: 2 * n + 1,
+  }));
+  const plugin = serviceDrill({ client: "redis", port: 6379, container: "redis" });
+  const checked = checkHistory(history, plugin, new Map(), [], { accept: [kind] });
+  expect(concludeReport({ ...quietFacts, ...checked, accept: [kind] }).broken).toEqual([verdict]);
 });
 
 it.each([

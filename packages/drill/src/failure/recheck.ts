@@ -15,11 +15,6 @@ export interface Recheck {
   readonly undecided: readonly string[];
 }
 
-interface RecheckOptions extends CheckOptions {
-  /** What the drill has accepted, and so is left out. */
-  readonly accept?: readonly string[] | undefined;
-}
-
 /** The operation as it was known at `atMs`. */
 function operationOf(entry: HistoryEntry, atMs = Infinity): WorkloadOperation {
   const { client, member, key, input, commands, calledAt, endedAt = Infinity, output } = entry;
@@ -29,11 +24,11 @@ function operationOf(entry: HistoryEntry, atMs = Infinity): WorkloadOperation {
   return { ...call, returnedAt: Infinity, output: undefined, ...(outcome === "refused" && { isRefused: true }) };
 }
 
-/** Throws `bad-plan` if the plug-in lacks one of the history's workloads. */
+/** Leaves out what `accept` names. Throws `bad-plan` if the plug-in lacks one of the history's workloads. */
 export function recheck(
   plugin: DrillPlugin,
   { entries, rounds }: Pick<DrillHistory, "entries" | "rounds">,
-  { accept, ...options }: RecheckOptions = {},
+  { accept, ...options }: CheckOptions = {},
 ): Recheck {
   const own = entries
     .filter(({ workload, isUnchecked }) => workload === undefined && !isUnchecked)
