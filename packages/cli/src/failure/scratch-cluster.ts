@@ -2,66 +2,77 @@
  * An embedded cluster for one run of a drill. A run that fails may leave its store damaged or diverged, so that the
  * next would fail for the wrong reason. And nobody wants dozens of drills on the cluster that has their data.
  */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
 import { readLines } from "@coracle/base/lines";
 import { identityOf, isAlive } from "@coracle/cluster/identity";
 import { stopDaemon } from "../daemon-control.ts";
 import { coracleHome, type Home, programsRoot } from "../home.ts";
 
 const PREFIX = "shrink-";
-/** How long an interrupted drill gets to undo its fault. Removing the cluster ends that fault in any case. */
-const STOP_TIMEOUT_MS = 10_000;
 const KEPT_LINES = 8;
 
 const parentOf = (home: Home): string => join(home.dir, "drills");
 
 export class ScratchCluster implements AsyncDisposable {
   readonly home: Home;
+  /** See scratch-owner.ts. */
+  readonly #owner: ChildProcess;
+  readonly #ended: Promise<unknown>;
+  readonly #started: Promise<unknown>;
 
-  private constructor(dir: string) {
-    this.home = coracleHome({ CORACLE_HOME: dir });
+  private constructor(home: Home) {
+    this.home = home;
+    const program = fileURLToPath(new URL("./scratch-owner.js", import.meta.url));
+    this.#owner = spawn(process.execPath, [program, home.dir], {
+      stdio: ["ignore", "ignore", "ignore", "ipc"],
+      detached: true,
+    });
+    this.#ended = once(this.#owner, "exit").catch(() => undefined);
+    this.#started = Promise.race([once(this.#owner, "message"), this.#ended]).catch(() => undefined);
   }
 
-  /** It has the settings of the user's cluster, such as the programs for images. Its first command starts it. */
+  /** It has the settings of the user's cluster, such as the programs for images. It ends with this process. */
   static async create(userHome: Home): Promise<ScratchCluster> {
     await mkdir(parentOf(userHome), { recursive: true, mode: 0o700 });
-    const cluster = new ScratchCluster(await mkdtemp(join(parentOf(userHome), PREFIX)));
-    await writeFile(join(cluster.home.dir, "owner.json"), JSON.stringify(identityOf(process.pid)));
-    await copyFile(userHome.configFile, cluster.home.configFile).catch((error: NodeJS.ErrnoException) => {
+    const home = coracleHome({ CORACLE_HOME: await mkdtemp(join(parentOf(userHome), PREFIX)) });
+    await writeFile(join(home.dir, "owner.json"), JSON.stringify(identityOf(process.pid)));
+    await copyFile(userHome.configFile, home.configFile).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
     });
-    return cluster;
+    return new ScratchCluster(home);
   }
 
-  /** Stops and removes those whose command was killed. */
+  /** Stops and removes those that nobody could, as after a reboot. */
   static async removeAbandoned(userHome: Home): Promise<void> {
     const names = await readdir(parentOf(userHome)).catch(() => []);
     for (const dir of names.filter((name) => name.startsWith(PREFIX)).map((name) => join(parentOf(userHome), name))) {
       const owner = await readFile(join(dir, "owner.json"), "utf8")
         .then(JSON.parse)
         .catch(() => undefined);
-      if (owner && !isAlive(owner)) await new ScratchCluster(dir)[Symbol.asyncDispose]();
+      if (owner && !isAlive(owner)) await remove(coracleHome({ CORACLE_HOME: dir }));
     }
   }
 
   /** Runs `coracle` there. `log` gets each line of its progress, and `stderr` has the last ones. */
   async run(args: readonly string[], signal: AbortSignal, log: (line: string) => void) {
+    await this.#started;
     signal.throwIfAborted();
     const { CORACLE_NAMESPACE: _, CORACLE_RELEASE: __, ...env } = process.env;
     const child = spawn(process.execPath, [join(programsRoot, "packages/cli/bin/coracle.js"), ...args], {
       env: { ...env, CORACLE_HOME: this.home.dir },
       stdio: ["ignore", "pipe", "pipe"],
-      // So it gets Ctrl-C only once, from here. A second would make it skip its clean-up.
+      // So it gets Ctrl-C only once, from the owner. A second would make it skip its clean-up.
       detached: true,
     });
-    let timer: NodeJS.Timeout | undefined;
+    this.#owner.send(identityOf(child.pid ?? 0), () => undefined);
     const interrupt = (): void => {
-      child.kill("SIGINT");
-      timer = setTimeout(() => child.kill("SIGINT"), STOP_TIMEOUT_MS);
+      if (this.#owner.connected) this.#owner.disconnect();
+      else child.kill("SIGINT");
     };
     const follow = async (): Promise<string> => {
       let lines: string[] = [];
@@ -77,13 +88,19 @@ export class ScratchCluster implements AsyncDisposable {
       signal.throwIfAborted();
       return { code: code as number | null, stdout, stderr };
     } finally {
-      clearTimeout(timer);
       signal.removeEventListener("abort", interrupt);
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await stopDaemon(this.home);
-    await rm(this.home.dir, { recursive: true, force: true, maxRetries: 3 });
+    if (this.#owner.connected) this.#owner.disconnect();
+    await this.#ended;
+    // If the owner has failed, this says why.
+    if (this.#owner.exitCode !== 0) await remove(this.home);
   }
+}
+
+async function remove(home: Home): Promise<void> {
+  await stopDaemon(home);
+  await rm(home.dir, { recursive: true, force: true, maxRetries: 3 });
 }
