@@ -7,14 +7,14 @@ const faults: FaultName[] = ["partition", "kill", "pause", "flaky-links", "slow-
 const whole: Setup = { faults, workloads: ["locks", "lists", "streams"], clients: 16 };
 
 /** `fails` is the bug. The evidence always points to the last fault. */
-function run(fails: (setup: Setup, nthTry: number) => boolean, workload?: string) {
+function run(fails: (setup: Setup, nthTry: number) => boolean, workload?: string, clients = whole.clients) {
   const failureAt = (setup: Setup): Failure => ({
     setup,
     symptom: { kind: "lost-write", workload },
     suspects: setup.faults.length > 0 ? [setup.faults.length - 1] : [],
   });
   const tried: string[] = [];
-  const search = shrink(failureAt(whole));
+  const search = shrink(failureAt({ ...whole, clients }));
   let next = search.next();
   while (!next.done) {
     const text = JSON.stringify(next.value);
@@ -50,6 +50,20 @@ describe("shrinking", () => {
   it("keeps another workload, and the clients, that the bug needs", () => {
     const { result } = run(({ workloads, clients }) => workloads.includes("streams") && clients >= 3, "locks");
     expect(result).toEqual({ faults: [], workloads: ["locks", "streams"], clients: 4 });
+  });
+
+  it.each([
+    [1, 1, 0],
+    [3, 4, 0],
+    [16, 16, 0],
+    [100, 160, undefined],
+  ])("of 160 clients, if the bug needs %i, keeps %i", (needed, kept, crowdedRuns) => {
+    const counts: number[] = [];
+    const fails = ({ faults, clients }: Setup) =>
+      counts.push(clients) > 0 && faults.includes("wipe") && clients >= needed;
+    expect(run(fails, undefined, 160).result).toEqual({ faults: ["wipe"], workloads: [], clients: kept });
+    if (crowdedRuns === undefined) expect(counts.indexOf(160)).toBeLessThan(5);
+    else expect(counts.filter((count) => count > 16)).toHaveLength(crowdedRuns);
   });
 
   it("does not give up at one miss of a race", () => {

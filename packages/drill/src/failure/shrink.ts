@@ -71,6 +71,9 @@ export const isSmaller = (a: Setup, b: Setup): boolean =>
 const TRIES = 2;
 const TRIES_OF_GUESSES = 3;
 
+/** The default. A drill with more takes longer to run and to check, and few bugs need them. */
+const FEW_CLIENTS = 16;
+
 /** Yields each drill to run, and is resumed with its failure, or with undefined if the anomaly was not there. */
 export type Shrinking = Generator<Setup, Failure | undefined, Failure | undefined>;
 
@@ -80,10 +83,12 @@ export function* shrink(original: Failure): Shrinking {
   const idOf = ({ faults, workloads, clients }: Setup): string => JSON.stringify([faults, workloads, clients]);
   const missesOf = (setup: Setup): number => misses.get(idOf(setup)) ?? 0;
   // Each fault takes about as long as a start. So a short drill gets its second try before a long one gets its first.
-  const costOf = (setup: Setup): number => (1 + Math.max(1, setup.faults.length)) * (1 + missesOf(setup));
+  const costOf = (setup: Setup): number =>
+    (1 + Math.max(1, setup.faults.length)) * (1 + missesOf(setup)) * (setup.clients > FEW_CLIENTS ? 2 : 1);
+  const guesses = [...guessesOf(original), original.setup];
   let best: Failure | undefined;
   for (;;) {
-    const candidates = best ? smallerThan(best) : [...guessesOf(original), original.setup];
+    const candidates = best ? smallerThan(best) : [...guesses.map(withFewClients), ...guesses];
     const tries = best ? TRIES : TRIES_OF_GUESSES;
     const [next] = candidates.filter((setup) => missesOf(setup) < tries).sort((a, b) => costOf(a) - costOf(b));
     if (!next) return best;
@@ -93,7 +98,9 @@ export function* shrink(original: Failure): Shrinking {
   }
 }
 
-/** Only faults are left out: workloads and clients cost no time, and make a race likelier. */
+const withFewClients = (setup: Setup): Setup => ({ ...setup, clients: Math.min(setup.clients, FEW_CLIENTS) });
+
+/** Only faults are left out: workloads and a few clients cost no time, and make a race likelier. */
 function guessesOf({ setup, suspects }: Failure): Setup[] {
   const [first = -1] = suspects;
   const places = [
@@ -118,7 +125,9 @@ function smallerThan(failure: Failure): Setup[] {
     { ...keeping([]), clients: 1 },
     ...reductionsOf(setup.faults).map((faults) => ({ ...setup, faults })),
     keeping([]),
-    ...[1, Math.ceil(setup.clients / 4), Math.ceil(setup.clients / 2)].map((clients) => ({ ...setup, clients })),
+    ...[1, FEW_CLIENTS / 4, FEW_CLIENTS, Math.ceil(setup.clients / 4), Math.ceil(setup.clients / 2)]
+      .sort((a, b) => a - b)
+      .map((clients) => ({ ...setup, clients })),
     ...reductionsOf(setup.workloads.filter((name) => name !== symptom.workload)).map(keeping),
   ].filter((each) => isSmaller(each, setup));
 }
