@@ -77,7 +77,7 @@ export {
 export { injectFault } from "./faults/fault-objects.ts";
 export { type FaultName, faultNames, mayWipe } from "./faults/faults.ts";
 export { injectedNames, injectedSpec } from "./faults/injected.ts";
-export { cutOff, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
+export { cutOff, findPartitions, onlyEachOtherPolicy, selects } from "./faults/partition.ts";
 export type { FaultReport } from "./faults/types.ts";
 export { undoFault } from "./faults/undo.ts";
 export type { HeavyRequest, HeavyResult } from "./heavy.ts";

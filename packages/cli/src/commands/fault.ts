@@ -1,5 +1,7 @@
 /** `coracle fault`: adds, lists and clears injected faults in the embedded cluster. */
 import { type FaultStatus, faultKinds, findFaultRow } from "@coracle/cluster/faults";
+import { findPartitions, undoFault } from "@coracle/drill";
+import type { KubeClient } from "@coracle/kube";
 import { connectEmbedded } from "../connect.ts";
 import { CliError, usageError } from "../errors.ts";
 import { kindOf } from "../fault-names.ts";
@@ -56,13 +58,31 @@ const damageText = (damage: NonNullable<FaultStatus["damage"]>): string =>
         ...damage.map(({ pod, file, offset, change }) => [pod, file, String(offset ?? "-"), change]),
       ]);
 
+type ListedFault = Omit<FaultReport, "spec"> & { readonly spec: { readonly kind: string } };
+
+/** A drill makes its partitions of NetworkPolicies, as on any cluster, so they have no Fault object. */
+export async function faultsInForce(kube: KubeClient): Promise<{ report: ListedFault; remove(): Promise<boolean> }[]> {
+  const [{ items }, partitions] = await Promise.all([kube.list(faults), findPartitions(kube)]);
+  const exec = () => Promise.reject(new CliError("No command is needed to end a partition."));
+  return [
+    ...items.map(reportOf).map((report) => ({ report, remove: () => removeFault(kube, report.id) })),
+    ...partitions.map((step) => {
+      const { namespace, name, pods } = step;
+      const spec = { kind: "partition", namespace, networkPolicy: name };
+      const status = { phase: "Active" as const, affected: pods.map((pod) => `${namespace}/${pod}`) };
+      const remove = () => undoFault({ kube, exec }, step).then(() => true);
+      return { report: { id: `drill-partition-${namespace}`, spec, status }, remove };
+    }),
+  ];
+}
+
 export async function list({ home, output }: CommandContext): Promise<void> {
   using kube = await connectEmbedded(home);
-  const reports = (await kube.list(faults)).items.map(reportOf);
+  const reports = (await faultsInForce(kube)).map(({ report }) => report);
   output.result(reports, () => listText(reports));
 }
 
-const listText = (reports: readonly FaultReport[]): string =>
+const listText = (reports: readonly ListedFault[]): string =>
   reports.length === 0
     ? "Nothing is wrong on purpose. The kinds of faults: coracle fault kinds"
     : table([
@@ -76,16 +96,16 @@ const listText = (reports: readonly FaultReport[]): string =>
         ]),
       ]);
 
-const settingsText = ({ kind: _, ...settings }: FaultReport["spec"]): string =>
+const settingsText = ({ kind: _, ...settings }: ListedFault["spec"]): string =>
   Object.entries(settings)
     .map(([name, value]) => `${name}=${value}`)
     .join(" ");
 
 export async function clear({ home, output }: CommandContext, [id]: readonly string[]): Promise<void> {
   using kube = await connectEmbedded(home);
-  const ids = id === undefined ? (await kube.list(faults)).items.map((fault) => reportOf(fault).id) : [id];
-  const removed = await Promise.all(ids.map((each) => removeFault(kube, each)));
-  const cleared = ids.filter((_, index) => removed[index]);
+  const chosen = (await faultsInForce(kube)).filter(({ report }) => id === undefined || report.id === id);
+  const removed = await Promise.all(chosen.map(({ remove }) => remove()));
+  const cleared = chosen.filter((_, index) => removed[index]).map(({ report }) => report.id);
   if (id !== undefined && cleared.length === 0) throw new CliError(`There is no fault ${id}. See: coracle fault list`);
   output.result({ cleared }, () => (cleared.length > 0 ? `Cleared: ${cleared.join(", ")}.` : "There was no fault."));
 }

@@ -9,12 +9,13 @@
  * and says so. A partition that forces no failover gives no such sign, so it is verified with a test connection from
  * another pod.
  */
-import { isKubeError, resource } from "@coracle/kube";
+import { isKubeError, type KubeClient, resource } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
 import type { NetworkPolicy, NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
 import type { FaultContext } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
+import type { UndoStep } from "../undo-step.ts";
 import { ifFound } from "../workloads.ts";
 import { injectFault, isEmbeddedCluster } from "./fault-objects.ts";
 import { findPartitionProbe, type ProbeContext } from "./partition-probe.ts";
@@ -151,6 +152,16 @@ async function applyIsolation(
     impossibleIfForbidden(error);
   }
   return heal;
+}
+
+/** The partitions of drills that are in force, in all namespaces. `undoFault` ends one. */
+export async function findPartitions(kube: KubeClient): Promise<Extract<UndoStep, { kind: "isolation" }>[]> {
+  const name = ISOLATION_POLICY_NAME;
+  const { items } = await kube.list(policies, { namespace: "*", fieldSelector: `metadata.name=${name}` });
+  return items.map(({ metadata, spec }) => {
+    const pods = spec?.podSelector?.matchExpressions?.[0]?.values ?? [];
+    return { kind: "isolation", namespace: metadata?.namespace ?? "", name, pods };
+  });
 }
 
 function impossibleIfForbidden(error: unknown): never {
