@@ -11,6 +11,7 @@ const base64 = (text: string): string => Buffer.from(text).toString("base64");
 describe("passwords", () => {
   const env = [
     { name: "DB_PASSWORD", value: "in-a-variable" },
+    { name: "SIGNER_PRIVATE_KEY", value: "in-a-key" },
     { name: "MEMBERS_SECRET", value: "db-auth" },
     { name: "URL", value: "redis://app:in-a-url@db:6379" },
   ];

@@ -64,6 +64,11 @@ export interface ScenarioContext
   readonly holdMs: number;
   /** Set by `runScenarios`, for `wipePod` and the faults of `podScenarios`. */
   readonly data?: DataWatch;
+  /**
+   * Set by `runScenarios`. Call it before you kill a server in a way of your own, as in `{ kind: "kill", pods: [name] }`,
+   * or its exit is an anomaly. `crashPod`, `injectFault` and the faults of `podScenarios` do so themselves.
+   */
+  announceFault?(spec: Readonly<Record<string, unknown>>): void;
   /** Returns a random number x, 0 <= x < 1, determined by the drill's seed. */
   random(): number;
   /** All pods of the system, except those that are stopping. */

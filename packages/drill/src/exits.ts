@@ -45,7 +45,11 @@ export interface Termination extends Pick<ContainerExit, "pod" | "container" | "
 /** When a fault was at work, and who led before it. */
 export interface FaultWindow {
   readonly fault: string;
+  /** For a step of a scenario: the store's fault that causes the same exits. Default: `fault`. */
+  readonly actsAs?: string;
   readonly fromMs: number;
+  /** When the drill had undone it. */
+  healedAtMs?: number;
   /** When the service had recovered. Infinity until then. */
   toMs: number;
   readonly leader: string;
@@ -117,7 +121,8 @@ export function isCausedByFault(end: Termination, atMs: number, windows: readonl
   if (end.reason === "OOMKilled") return false;
   const isKilled = end.code === KILLED || UNSEEN.includes(end.reason ?? "");
   if (end.isPodDeleted && (isKilled || STOPPED.includes(end.code))) return true;
-  return openAt(windows, atMs).some(({ fault, leader, leaderContainerId }) => {
+  return openAt(windows, atMs).some(({ leader, leaderContainerId, ...window }) => {
+    const fault = window.actsAs ?? window.fault;
     if (KILLS_ANY.includes(fault)) return isKilled;
     if (end.pod !== leader) return false;
     // A script that has started the server ends with a code of its own.

@@ -1,4 +1,5 @@
 /** Computes the times of a fault from what the clients have seen. */
+import type { FaultWindow } from "./exits.ts";
 import { type FaultName, faults } from "./faults/faults.ts";
 import type { FaultReport, Injection } from "./faults/types.ts";
 import type { HistoryRecorder } from "./recorder.ts";
@@ -10,17 +11,18 @@ export interface FaultFacts {
   readonly formerLeader: string;
   readonly injection: Injection;
   readonly atMs: number;
-  readonly preparedMs?: number;
+  readonly window: Pick<FaultWindow, "fromMs" | "healedAtMs"> | undefined;
   /** The first term that began after the fault. */
   readonly term: Term | undefined;
 }
 
 export function faultReportOf(
   recorder: HistoryRecorder<unknown, unknown>,
-  { fault, formerLeader, injection, atMs, preparedMs = 0, term }: FaultFacts,
+  { fault, formerLeader, injection, atMs, window, term }: FaultFacts,
 ): FaultReport {
   const { failureTimes, writeTimes } = recorder;
   const since = (time: number | undefined): number | undefined => (time === undefined ? undefined : time - atMs);
+  const { fromMs = atMs, healedAtMs } = window ?? {};
   const until = recorder.now();
   const firstFailure = failureTimes.find((time) => time >= atMs);
   const downtimeMs = longestGap(writeTimes, atMs, until);
@@ -33,7 +35,8 @@ export function faultReportOf(
     target: injection.target ?? formerLeader,
     how: injection.how,
     atMs,
-    ...(preparedMs > 0 && { preparedMs }),
+    ...(fromMs < atMs && { preparedMs: atMs - fromMs }),
+    ...(healedAtMs !== undefined && { healedMs: healedAtMs - atMs }),
     detectedMs: since(firstFailure),
     electedMs: since(term?.atMs),
     firstWriteMs: since(firstWrite),

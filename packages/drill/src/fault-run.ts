@@ -262,6 +262,7 @@ export class FaultRun {
       return this.#waitUntilSettled();
     }
     const healedAt = this.#recorder.now();
+    if (injection.heal) window.healedAtMs = healedAt;
     const reportRecovery = async (): Promise<FaultReport> => {
       await this.#waitUntilSettled();
       // Members that look settled may still refuse writes, and a leader may have stepped down at the last moment.
@@ -376,8 +377,8 @@ export class FaultRun {
 
   #reportOf(fault: FaultName, { leader }: FaultInput, injection: Injection, atMs: number, termBefore: number) {
     const term = this.#terms.after(termBefore);
-    const preparedMs = atMs - (this.windows.at(-1)?.fromMs ?? atMs);
-    return faultReportOf(this.#recorder, { fault, formerLeader: leader.name, injection, atMs, preparedMs, term });
+    const window = this.windows.at(-1);
+    return faultReportOf(this.#recorder, { fault, formerLeader: leader.name, injection, atMs, window, term });
   }
 
   /** Polls `missing`, which returns what is still awaited, until it returns undefined. */

@@ -54,7 +54,7 @@ export function summaryOf(report: DrillReport): string {
 export const anomalyText = (report: DrillReport, anomaly: Anomaly): string =>
   [evidenceText(report, anomaly), ...(anomaly.log ?? []).map((line) => `  | ${line}`)].join("\n");
 
-export const allowedExitLines = ({ exits = [] }: DrillReport): string[] =>
+export const allowedExitLines = ({ exits = [] }: Pick<DrillReport, "exits">): string[] =>
   exits.filter(({ isAllowed }) => isAllowed).map((exit) => `${exitSentence(exit)} That is allowed.`);
 
 export const FAILURES_HEAD = ["Calls failed from", "For", "Count", "Commonest errors"];

@@ -11,6 +11,7 @@ import {
   type ScenarioContext,
   scenarioSummary,
 } from "../src/index.ts";
+import { podWatch } from "./pod-watch.ts";
 
 const scenario = (run: Scenario["run"]): Scenario => ({ summary: "s", run });
 /** Waits for a member that answers like this to have block 55. */
@@ -34,7 +35,7 @@ const scenarios = {
 
 const list = vi.fn(async () => ({ items: [] as object[] }));
 const context = {
-  kube: { list } as unknown as KubeClient,
+  kube: { list, watch: () => podWatch().watch } as unknown as KubeClient,
   namespace: "n",
   ownFolder: "",
   exec: async () => ({ code: 0, output: "" }),

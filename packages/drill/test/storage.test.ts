@@ -3,6 +3,7 @@ import { type RunScenariosOptions, runScenarios, scenarioVerdict } from "../src/
 import { podScenarios, wipePod } from "../src/scenarios/pods.ts";
 import { requireCopies } from "../src/storage/copies.ts";
 import { DataWatch } from "../src/storage/data-watch.ts";
+import { podWatch } from "./pod-watch.ts";
 
 const podOf = (name: string, labels = {}, image = "db") => ({
   metadata: { name, labels },
@@ -34,7 +35,7 @@ function group() {
       await step(context, pods[0]);
       return { facts: {}, broken: [] };
     };
-    const kube = { list: async () => ({ items: pods }), raw: async () => undefined };
+    const kube = { list: async () => ({ items: pods }), raw: async () => undefined, watch: () => podWatch().watch };
     const options = {
       plugin: { scenarios: { only: { run } } },
       context: { kube, findLosses: async () => losses },

@@ -107,8 +107,8 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const place = context === undefined ? "embedded cluster" : `context ${context}`;
     const cluster = installation === undefined ? place : `${place}, installation ${installation}`;
     const ownFolder = folderOf(deployment.system, call, deployment.move);
-    using capture = isScenarioPlugin(plugin) ? undefined : new FailureCapture(deployment);
-    await capture?.start();
+    using capture = new FailureCapture(deployment);
+    await capture.start();
     const done = await run({
       capture,
       drillContext,
@@ -128,17 +128,17 @@ async function drillSystem(call: CommandContext, name: string): Promise<DrillRep
     const base = join(String(options.out ?? join(home.dir, "drills")), fileNameOf(done.report, installation));
     const files = await writeReport(done, base);
     const failureFolder =
-      broken.length > 0 && "faults" in done.report
-        ? await capture?.write(base, done.report, {
+      broken.length > 0
+        ? await capture.write(base, done.report, {
             words: process.argv.slice(2),
             target: name,
-            options: optionsToRepeat(options),
+            options: isScenarioPlugin(plugin) ? {} : optionsToRepeat(options),
             settings: { workload: drillContext.statefulSet, port: ports[0] ?? 0, drill: clientOf(system) },
           })
         : undefined;
-    const failure =
-      failureFolder &&
-      `\nFailure ${failureFolder}\n        To make it smaller: coracle failure shrink ${quoted(failureFolder)}`;
+    const hint = (dir: string): string =>
+      isScenarioPlugin(plugin) ? "" : `\n        To make it smaller: coracle failure shrink ${quoted(dir)}`;
+    const failure = failureFolder && `\nFailure ${failureFolder}${hint(failureFolder)}`;
     output.result(
       { ...done.report, failureFolder },
       () => `${done.summary}\n\nReport  ${files.join("\n        ")}${failure ?? ""}`,
@@ -181,7 +181,7 @@ const dataChecksOf = (deployment: SystemDeployment, clusterRef: ClusterRef, sign
 });
 
 interface DrillRun {
-  readonly capture: FailureCapture | undefined;
+  readonly capture: FailureCapture;
   readonly ownFolder: string;
   readonly dataChecks: DataChecks | undefined;
   readonly drillContext: OpenDrillContext;
@@ -228,7 +228,7 @@ function drillUnderLoad(plugin: DrillPlugin, options: OptionValues, { service }:
       context,
       ...settings,
       ...start,
-      onFailure: (history: DrillHistory) => drillRun.capture?.keep(history),
+      onFailure: (history: DrillHistory) => drillRun.capture.keep(history),
       onCheck: () => allowBlocking(CHECK_TIMEOUT_MS),
       signal,
     };
@@ -264,8 +264,9 @@ function scenarioDrill(plugin: ScenarioPlugin<unknown>, options: OptionValues): 
     if (options.fault === undefined && named.includes("wipe")) writeErr(`${wipeNotice(named)}\n`);
     const context = { ...drillRun.drillContext, ownFolder: drillRun.ownFolder };
     const drillOptions = { system: shortName(system), cluster, plugin, context, scenarios, ...common, signal };
+    const exits = { isWatched: drillRun.capture.isOwn, allowExits: system.service?.allowExits };
     const report = await runInterruptibly(drillRun, titleOf(drillRun, scenarios, common.seed), (log) =>
-      runScenarios({ ...drillOptions, dataChecks, report: log }),
+      runScenarios({ ...drillOptions, ...exits, dataChecks, report: log }),
     );
     return { report, summary: scenarioSummary(report), verdict: scenarioVerdict(report) };
   };
@@ -296,7 +297,7 @@ async function runInterruptibly<T>(
           last = line;
           log(line);
           record.log(line);
-          capture?.log(line);
+          capture.log(line);
           calls.noteProgress();
         };
         const show = (details: string): void => {

@@ -11,6 +11,7 @@ import {
   isScenarioPlugin,
   recheck,
   repeatsText,
+  type Symptom,
   setupOf,
   sizeText,
   symptomsOf,
@@ -92,9 +93,8 @@ export async function shrink({ home, options, output }: CommandContext, [dir = "
     folder: smallest?.dir,
   };
   output.result(result, () => {
+    if (!after || !repeats) return noFailureText(result, symptoms);
     const ending = isInterrupted ? "\nInterrupted. The run under way was stopped, and its cluster removed." : "";
-    if (!after || !repeats)
-      return `None of ${runs} runs in ${seconds} s showed ${symptoms.map(anomalyLabel).join(" or ")}. That does not prove it fixed, since a race may be rare.${ending}`;
     return [
       `Anomaly  ${anomalyLabel(symptom)}`,
       `Before   ${sizeText(before)}`,
@@ -106,6 +106,24 @@ export async function shrink({ home, options, output }: CommandContext, [dir = "
     ].join("\n");
   });
   if (isInterrupted || !smallest) process.exitCode = isInterrupted ? INTERRUPTED : NO_VERDICT;
+}
+
+export function noFailureText(
+  {
+    runs,
+    seconds,
+    isInterrupted,
+  }: { readonly runs: number; readonly seconds: number; readonly isInterrupted: boolean },
+  symptoms: readonly Symptom[],
+): string {
+  const sought = symptoms.map(anomalyLabel).join(" or ");
+  const ended =
+    runs === 1 ? "The one run that had ended did not show" : `None of the ${runs} runs that had ended showed`;
+  if (isInterrupted)
+    return `Interrupted after ${seconds} s${runs === 0 ? ", before the first run had ended." : `. ${ended} ${sought}.`} Nothing was shrunk, and no cluster is left.`;
+  if (runs === 0)
+    return `The time was up after ${seconds} s, before the first run had ended. Nothing was shrunk. Give a longer --duration.`;
+  return `None of ${runs} runs in ${seconds} s showed ${sought}. That does not prove it fixed, since a race may be rare.`;
 }
 
 const step: ShrinkOptions["step"] = async (title, run) => {

@@ -13,7 +13,9 @@ import {
   entryLine,
   historyText,
   pageOf,
+  type ScenarioReport,
 } from "@coracle/drill";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import { stringify } from "yaml";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { isEmbeddedCluster } from "../doctor/cluster-facts.ts";
@@ -26,6 +28,8 @@ import { mapStrings, Redaction } from "./secrets.ts";
 
 /** The lines of progress. A drill with a duration reports only its last round. */
 const MAX_EVENTS = 10_000;
+
+type Report = DrillReport | ScenarioReport;
 
 export interface DrillFacts extends Pick<FailureRecord, "target" | "options"> {
   /** The command's words, after `coracle`. */
@@ -44,10 +48,11 @@ export class FailureCapture implements Disposable {
 
   constructor(deployment: SystemDeployment) {
     this.#deployment = deployment;
-    this.#logs = new ContainerLogs(deployment.kube, (pod) =>
-      deployment.items.some(({ object }) => isPodOf(object, pod)),
-    );
+    this.#logs = new ContainerLogs(deployment.kube, this.isOwn);
   }
+
+  /** Whether the pod belongs to the system. */
+  readonly isOwn = (pod: Pod): boolean => this.#deployment.items.some(({ object }) => isPodOf(object, pod));
 
   /** Call this before the first fault, which may scale the service. Never rejects. */
   async start(): Promise<void> {
@@ -68,7 +73,7 @@ export class FailureCapture implements Disposable {
   }
 
   /** Resolves with `dir`, or with undefined if it could not be written: that must not hide the verdict. */
-  async write(dir: string, report: DrillReport, facts: DrillFacts): Promise<string | undefined> {
+  async write(dir: string, report: Report, facts: DrillFacts): Promise<string | undefined> {
     try {
       await this.#write(dir, report, facts);
       return dir;
@@ -78,7 +83,7 @@ export class FailureCapture implements Disposable {
     }
   }
 
-  async #write(dir: string, given: DrillReport, facts: DrillFacts): Promise<void> {
+  async #write(dir: string, given: Report, facts: DrillFacts): Promise<void> {
     const runs = await this.#logs.collect();
     const { objects, secrets } = this.#manifests;
     const redaction = new Redaction([...objects, ...secrets], facts.words);
@@ -92,8 +97,10 @@ export class FailureCapture implements Disposable {
       .filter(({ atMs }) => atMs >= 0);
     for (const name of ["logs", MANIFESTS]) await mkdir(join(dir, name), { recursive: true, mode: 0o700 });
     await writeJson(join(dir, "report.json"), report);
-    await writeFile(join(dir, "report.html"), pageOf(report));
-    await writeLines(join(dir, "history.jsonl"), entries.map(entryLine));
+    if ("faults" in report) {
+      await writeFile(join(dir, "report.html"), pageOf(report));
+      await writeLines(join(dir, "history.jsonl"), entries.map(entryLine));
+    }
     await writeLines(join(dir, "history.txt"), historyText(entries, events));
     for (const [name, run] of logFiles(runs))
       await writeLines(join(dir, "logs", name), logLines(run, startedAtMs).map(redaction.text).map(escapeControls));
@@ -113,14 +120,15 @@ export class FailureCapture implements Disposable {
     return system.folder !== undefined && { ...system.service, ...found, ...(drill && isProtocol(drill) && { drill }) };
   }
 
-  async #record(report: DrillReport, facts: DrillFacts, runs: readonly ContainerRun[], redaction: Redaction) {
+  async #record(report: Report, facts: DrillFacts, runs: readonly ContainerRun[], redaction: Redaction) {
     const { kube, system } = this.#deployment;
     const { words, target, options, settings } = facts;
     const { entries, rounds, leftOut } = this.#history;
     const server = await kube.raw<{ gitVersion?: string }>({ method: "GET", path: "/version" }).catch(() => undefined);
     const hasSeed = words.some((word) => /^--seed(=|$)/.test(word));
+    const earlier = "faults" in report ? report.earlier : undefined;
     // In a drill with a duration, each round has the next seed.
-    const seed = hasSeed ? [] : ["--seed", String(report.seed - (report.earlier?.rounds ?? 0))];
+    const seed = hasSeed ? [] : ["--seed", String(report.seed - (earlier?.rounds ?? 0))];
     const namespace = namespaceOf(this.#deployment);
     const isEmbedded = await isEmbeddedCluster(kube).catch(() => false);
     const imageText = ({ image, imageId }: ContainerRun): string =>
@@ -142,7 +150,7 @@ export class FailureCapture implements Disposable {
         ...this.#manifests.notes,
         ...this.#logs.problems,
         ...(leftOut > 0 ? [`The history lacks ${leftOut} operations that are part of no anomaly.`] : []),
-        ...(report.earlier ? [`The history is that of the last round; ${report.earlier.rounds} had passed.`] : []),
+        ...(earlier ? [`The history is that of the last round; ${earlier.rounds} had passed.`] : []),
       ].map(redaction.text),
       operations: entries.length,
       rounds,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { readLines } from "@coracle/base/lines";
-import { isObjectName } from "@coracle/base/quote";
+import { isObjectName, oneLine, quoted } from "@coracle/base/quote";
 import {
   type BugReportFacts,
   bugReportOf,
@@ -13,6 +13,9 @@ import {
   type DrillReport,
   type HistoryEntry,
   parseEntry,
+  type ScenarioReport,
+  type Setup,
+  setupOf,
 } from "@coracle/drill";
 import { type CliError, usageError } from "../errors.ts";
 
@@ -38,14 +41,19 @@ export interface FailureRecord extends BugReportFacts, Pick<DrillHistory, "round
 
 export const KEPT_OPTIONS = ["load", "hold", "timeout", "ops", "shards", "accept"] as const;
 
-export interface FailureFolder {
+export interface FailureFolder<Report = DrillReport> {
   readonly dir: string;
   readonly record: FailureRecord;
-  readonly report: DrillReport;
+  readonly report: Report;
 }
 
 const unreadable = (file: string, problem: string): CliError =>
   usageError(`${file} can't be used: ${problem}. Give the folder that a failed drill has named after "Failure".`);
+
+const damagedHistory = (file: string, problem: string): CliError =>
+  usageError(
+    `${file} is cut short or damaged: ${problem}. Nothing was checked, since a history with gaps could accuse a correct service.\nCopy the folder again from where the drill wrote it. Its README.md still has the drill's findings, and coracle failure shrink needs no history.`,
+  );
 
 async function readJson<T>(file: string, whyWrong: (value: Partial<T>) => string | false): Promise<T> {
   const value: Partial<T> = await readFile(file, "utf8")
@@ -66,11 +74,15 @@ export async function readFolder(dir: string): Promise<FailureFolder> {
       return !([rounds, notes].every(Array.isArray) && options && names.every(isObjectName)) && "it is incomplete";
     },
   );
-  const report = await readJson<DrillReport>(
+  const report = await readJson<DrillReport & { results?: unknown }>(
     join(dir, "report.json"),
-    ({ faults, anomalies, broken }) =>
-      ![faults, anomalies, broken].every(Array.isArray) && "it is not a drill's report",
+    ({ faults, anomalies, broken, results }) =>
+      !(results ? [results] : [faults, anomalies, broken]).every(Array.isArray) && "it is not a drill's report",
   );
+  if (report.results)
+    throw usageError(
+      `${dir} is the failure of a drill with scenarios, which has no history to check, and can't be shrunk. Name fewer of them with --fault. Its command was: ${oneLine(String(record.command))}`,
+    );
   return { dir, record, report };
 }
 
@@ -82,10 +94,10 @@ export async function readEntries({ dir, record }: FailureFolder): Promise<Histo
     for await (const line of readLines(createReadStream(file), { includeUnfinished: true }))
       entries.push(parseEntry(line));
   } catch (error) {
-    throw unreadable(file, `line ${entries.length + 1}: ${(error as Error).message}`);
+    throw damagedHistory(file, `line ${entries.length + 1}: ${(error as Error).message}`);
   }
   if (entries.length !== record.operations)
-    throw unreadable(file, `it has ${entries.length} operations, and failure.json says ${record.operations}`);
+    throw damagedHistory(file, `it has ${entries.length} operations, and failure.json says ${record.operations}`);
   return entries;
 }
 
@@ -100,8 +112,34 @@ export function writeLines(file: string, lines: Iterable<string>): Promise<void>
   return pipeline(Readable.from(ended()), createWriteStream(file));
 }
 
+export function flagsOf({ record, report }: FailureFolder, { faults, workloads, clients }: Setup): string[] {
+  const kept = KEPT_OPTIONS.map((name) => [name, record.options[name]]);
+  const parts = { sequence: faults.join(",") || "none", workload: workloads.join(",") || "none", clients };
+  return [...Object.entries({ ...parts, seed: report.seed }), ...kept]
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `--${name}=${value}`);
+}
+
+/** A user's service was given by a path or a name, which means nothing where the folder is sent. */
+function commandsInFolder({ dir, record, report }: FailureFolder<DrillReport | ScenarioReport>): string[] | undefined {
+  if (record.builtIn || "results" in report) return undefined;
+  const client = record.module === undefined ? [] : [`--client=${record.module}`];
+  const flags = [...client, ...flagsOf({ dir, record, report }, setupOf(report))].map(quoted).join(" ");
+  return [
+    "export CORACLE_HOME=$(mktemp -d)",
+    `coracle up ./${MANIFESTS}`,
+    `coracle drill ./${MANIFESTS} ${flags}${client.length > 0 ? "   # give the module's path" : ""}`,
+    "coracle cluster stop",
+  ];
+}
+
 /** Writes the record last, so a folder that has one is complete. */
-export async function writeFirstPage({ dir, record, report }: FailureFolder, entries: readonly HistoryEntry[]) {
-  await writeFile(join(dir, "README.md"), bugReportOf(report, entries, record));
+export async function writeFirstPage(
+  folder: FailureFolder<DrillReport | ScenarioReport>,
+  entries: readonly HistoryEntry[],
+) {
+  const { dir, record, report } = folder;
+  const facts = { ...record, commandsInFolder: commandsInFolder(folder) };
+  await writeFile(join(dir, "README.md"), bugReportOf(report, entries, facts));
   await writeJson(join(dir, "failure.json"), record);
 }

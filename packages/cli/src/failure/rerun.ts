@@ -8,7 +8,7 @@ import { usageError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import { type Manifest, readManifests } from "../manifests.ts";
 import type { System } from "../systems.ts";
-import { type FailureFolder, KEPT_OPTIONS, MANIFESTS, writeJson } from "./folder.ts";
+import { type FailureFolder, flagsOf, MANIFESTS, writeJson } from "./folder.ts";
 import { whyShared } from "./manifests.ts";
 import { ScratchCluster } from "./scratch-cluster.ts";
 import { withNewSecrets } from "./secrets.ts";
@@ -33,14 +33,6 @@ export async function objectsToRun({ dir }: FailureFolder, manifests = join(dir,
   throw usageError(
     `Nothing was run: ${reason}, so the runs would share it with each other and with your service. Give manifests without that: --manifests PATH`,
   );
-}
-
-function flagsOf({ record, report }: FailureFolder, { faults, workloads, clients }: Setup): string[] {
-  const kept = KEPT_OPTIONS.map((name) => [name, record.options[name]]);
-  const parts = { sequence: faults.join(",") || "none", workload: workloads.join(",") || "none", clients };
-  return [...Object.entries({ ...parts, seed: report.seed }), ...kept]
-    .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `--${name}=${value}`);
 }
 
 /** The command that a user would type for it. */

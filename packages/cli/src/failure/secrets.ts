@@ -10,7 +10,7 @@ const PLACEHOLDER = /<redacted-\d+>/g;
 const MIN_LENGTH = 6;
 /** A Secret often has the user's name too, and that is also the name of programs and pods. */
 const PUBLIC_KEY = /(user|name|host|port|database)$/i;
-const SECRET_VARIABLE = /(PASS|PASSWD|PASSWORD|TOKEN|SECRET|SECRET_KEY|ACCESS_KEY)$/i;
+const SECRET_VARIABLE = /(PASS|PASSWD|PASSWORD|TOKEN|SECRET|SECRET_KEY|ACCESS_KEY|PRIVATE_KEY|MNEMONIC|PASSPHRASE)$/i;
 /** In settings and command lines. */
 const INLINE =
   /(?:(?:requirepass|masterauth|auth-pass \S+|--password) +|(?:password|passwd|token)["']? *[=:] *|:\/\/[^\s/:@]*:(?=[^\s/@]+@))["']?([^\s"'$/{,@][^\s"',@]*)/gi;

@@ -6,7 +6,8 @@ import { faultText } from "../coverage.ts";
 import { anomalyTitle, sinceFaultText } from "../evidence.ts";
 import type { FaultReport } from "../faults/types.ts";
 import type { HistoryEntry } from "../history.ts";
-import { anomalyLabel, type DrillReport } from "../report.ts";
+import { anomalyLabel, type DrillReport, exitAnomalies } from "../report.ts";
+import type { ScenarioReport, ScenarioResult } from "../scenarios/types.ts";
 import { suspectsOf } from "../suspects.ts";
 import { clockText } from "./history-file.ts";
 import { findSymptom, mainAnomalyOf, type Setup, type Symptom, setupOf } from "./shrink.ts";
@@ -26,7 +27,10 @@ export interface Shrunk {
 }
 
 export interface BugReportFacts {
+  /** As it was given. Its paths may lead nowhere from the folder. */
   readonly command: string;
+  /** The commands that run it again from within the folder, wherever that is. Default: `command`. */
+  readonly commandsInFolder?: readonly string[] | undefined;
   readonly versions: Readonly<Record<string, string>>;
   /** What the folder lacks, as sentences. */
   readonly notes: readonly string[];
@@ -54,21 +58,84 @@ export const repeatsText = ({ runs, failures }: Shrunk["repeats"]): string =>
 /** Indented, since no text of a service can end such a block. */
 const block = (lines: readonly string[]): string => lines.map((line) => `    ${oneLine(line)}`).join("\n");
 
-export function bugReportOf(report: DrillReport, entries: readonly HistoryEntry[], facts: BugReportFacts): string {
+export function bugReportOf(
+  report: DrillReport | ScenarioReport,
+  entries: readonly HistoryEntry[],
+  facts: BugReportFacts,
+): string {
+  const serverVersion = "results" in report ? undefined : report.serverVersion;
+  const sections = [
+    ...("results" in report ? scenarioSections(report, facts) : storeSections(report, entries, facts)),
+    "## Versions",
+    Object.entries({ Server: serverVersion, ...facts.versions, Cluster: report.cluster, Started: report.startedAt })
+      .filter(([, version]) => version !== undefined)
+      .map(([name, version]) => `- ${oneLine(`${name}: ${version}`)}`)
+      .join("\n"),
+    "## Files",
+    ["| file | has |", "|---|---|", "results" in report ? SCENARIO_FILES : STORE_FILES, COMMON_FILES].join("\n"),
+    ...facts.notes.map(oneLine),
+  ];
+  return `${escapeControls(sections.join("\n\n"))}\n`;
+}
+
+function scenarioSections({ system, seed, results, exits, broken }: ScenarioReport, facts: BugReportFacts): string[] {
+  const failed = results.find((result) => result.broken.length > 0);
+  return [
+    `# ${oneLine(`${system}: a promise broke${failed ? ` (${failed.scenario})` : ""}`)}`,
+    broken.map((sentence) => `- ${oneLine(sentence)}`).join("\n"),
+    ...exitAnomalies(exits).flatMap(({ sentence, log = [] }) => [
+      "## The end of its log",
+      oneLine(sentence),
+      block(log),
+    ]),
+    "## Faults",
+    "Times are seconds since the start. Each scenario includes the recovery from its fault.",
+    results.map(scenarioLine).join("\n"),
+    ...runAgainSections(facts),
+    `Its seed is ${seed}, which repeats the choice of members, but not the timing.`,
+  ];
+}
+
+function scenarioLine({ scenario, atMs = 0, durationMs, broken, skipped, facts, notes = [] }: ScenarioResult): string {
+  const name = broken.length > 0 ? `**${scenario}**` : scenario;
+  const details = [
+    ...Object.entries(facts).map((fact) => fact.join(": ")),
+    ...notes,
+    ...(skipped ? [`skipped: ${skipped}`] : []),
+  ];
+  return [`${clockText(atMs)}..${clockText(atMs + durationMs)} ${name}`, ...details]
+    .map((line) => `- ${oneLine(line)}`)
+    .join("\n  ");
+}
+
+const runAgainSections = ({ command, commandsInFolder }: BugReportFacts): string[] => [
+  "## Run it again",
+  ...(commandsInFolder
+    ? [
+        `In this folder, on a new cluster. ${READ_FIRST}`,
+        block(commandsInFolder),
+        "Where it first ran, its command was:",
+      ]
+    : []),
+  block([command]),
+];
+
+const READ_FIRST = "This runs `manifests/` on your machine, so read them first. Their Secrets have only placeholders.";
+
+function storeSections(report: DrillReport, entries: readonly HistoryEntry[], facts: BugReportFacts): string[] {
   const { shrunk } = facts;
   const anomaly = (shrunk && findSymptom(report, shrunk.symptom)) ?? mainAnomalyOf(report);
   const others = (report.anomalies ?? []).filter((each) => each !== anomaly).slice(0, MAX_OTHER_ANOMALIES);
   const suspects = anomaly ? suspectsOf(anomaly, report.faults) : [];
   const size = sizeText({ ...setupOf(report), operations: entries.length });
-  const sections = [
+  return [
     `# ${oneLine(report.system)}: ${anomaly ? anomalyLabel(anomaly) : "a promise broke"}, ${whenText(suspects)}`,
     oneLine(anomaly?.sentence ?? report.broken.join(" ")),
     ...(anomaly?.operations.length ? ["## Evidence", EVIDENCE_KEY, block(storyOf(report, anomaly, entries))] : []),
     ...(anomaly?.log?.length ? ["## The end of its log", block(anomaly.log)] : []),
     "## Faults",
     report.faults.map((fault) => faultLine(fault, suspects.includes(fault))).join("\n") || "None was injected.",
-    "## Run it again",
-    block([facts.command]),
+    ...runAgainSections(facts),
     `This drill had ${size}. Its seed is ${report.seed}, which repeats the faults, but not their timing.`,
     ...(shrunk ? [shrunkText(shrunk)] : []),
     block([
@@ -76,31 +143,19 @@ export function bugReportOf(report: DrillReport, entries: readonly HistoryEntry[
       "coracle failure shrink .   # runs it again on new clusters, and drops what the anomaly does not need",
     ]),
     ...(others.length > 0 ? ["## Also found", others.map(otherLine).join("\n")] : []),
-    "## Versions",
-    Object.entries({
-      Server: report.serverVersion,
-      ...facts.versions,
-      Cluster: report.cluster,
-      Started: report.startedAt,
-    })
-      .filter(([, version]) => version !== undefined)
-      .map(([name, version]) => `- ${oneLine(`${name}: ${version}`)}`)
-      .join("\n"),
-    "## Files",
-    FILES,
-    ...facts.notes.map(oneLine),
   ];
-  return `${escapeControls(sections.join("\n\n"))}\n`;
 }
 
 const EVIDENCE_KEY =
   "Times are seconds since the start. `#N` is the operation's number in history.txt, `->` a reply, and `=>` what was checked.";
 
-const FILES = `| file | has |
-|---|---|
-| report.html, report.json | the anomalies on a timeline, and the whole report |
-| history.txt, history.jsonl | every operation, with its commands and its result or error; the text also has each step of the faults |
-| logs/ | each run of each container, also of deleted pods |
+const STORE_FILES = `| report.html, report.json | the anomalies on a timeline, and the whole report |
+| history.txt, history.jsonl | every operation, with its commands and its result or error; the text also has each step of the faults |`;
+
+const SCENARIO_FILES = `| report.json | the whole report |
+| history.txt | each step of the scenarios |`;
+
+const COMMON_FILES = `| logs/ | each run of each container, also of deleted pods |
 | manifests/ | the service as it ran, without the values of Secrets |
 | failure.json | what \`coracle failure\` needs |`;
 
@@ -110,11 +165,14 @@ const whenText = ([suspect]: readonly FaultReport[]): string =>
 const otherLine = (anomaly: Anomaly): string => `- ${oneLine(`${anomalyTitle(anomaly)}: ${anomaly.sentence}`)}`;
 
 function faultLine(report: FaultReport, isSuspect: boolean): string {
-  const { atMs, how, newLeader, electedMs, formerLeader = report.target } = report;
+  const { atMs, healedMs, recoveredMs, how, newLeader, electedMs, formerLeader = report.target } = report;
   const name = isSuspect ? `**${faultText(report)}**` : faultText(report);
-  const unsettled = report.isUnsettled ? " The service had not recovered when the drill ended." : "";
+  const undone = healedMs === undefined ? "" : ` It was undone at ${clockText(atMs + healedMs)}.`;
+  const recovery = report.isUnsettled
+    ? "had not recovered when the drill ended"
+    : `had recovered at ${clockText(atMs + recoveredMs)}`;
   const successor = newLeader && electedMs !== undefined && `, and ${newLeader} from ${clockText(atMs + electedMs)}`;
-  return `- ${oneLine(`${clockText(atMs)} ${name}${how && `: ${how}`}. ${formerLeader} led before${successor || ""}.${unsettled}`)}`;
+  return `- ${oneLine(`${clockText(atMs)} ${name}${how && `: ${how}`}. ${formerLeader} led before${successor || ""}.${undone} The service ${recovery}.`)}`;
 }
 
 function shrunkText({ from, repeats, isComplete }: Shrunk): string {

@@ -90,7 +90,8 @@ const MAX_ANSWER_LENGTH = 300;
 
 /** The operations and the events, in the order of their beginnings. */
 export function* historyText(entries: readonly HistoryEntry[], events: readonly DrillEvent[]): Generator<string> {
-  yield "# NUMBER SENT..ENDED (seconds) CLIENT at POD: COMMAND -> REPLY => RESULT. Line NUMBER of history.jsonl has more of a long one.";
+  if (entries.length > 0)
+    yield "# NUMBER SENT..ENDED (seconds) CLIENT at POD: COMMAND -> REPLY => RESULT. Line NUMBER of history.jsonl has more of a long one.";
   const pending = events.toSorted((a, b) => b.atMs - a.atMs);
   function* eventsUntil(ms: number): Generator<string> {
     for (let next = pending.at(-1); next && next.atMs <= ms; next = pending.at(-1))

@@ -13,7 +13,7 @@ const MAX_ARMED_MS = 600_000;
 const ARMED_POLL_MS = 200;
 
 type Spec = Readonly<Record<string, unknown>>;
-type WithKube = Pick<ScenarioContext, "kube" | "recordUndo">;
+type WithKube = Pick<ScenarioContext, "kube" | "recordUndo" | "announceFault">;
 
 export interface FileDamage {
   readonly pod: string;
@@ -82,7 +82,7 @@ export async function injectFault(
  * the moment. Rejects like `injectFault`.
  */
 export async function strike(
-  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo"> & {
+  context: Pick<ScenarioContext, "kube" | "namespace" | "pause" | "log" | "recordUndo" | "announceFault"> & {
     markStart?(): void;
     /** Awaited when `afterMs` is over. */
     beforeStrike?(): Promise<void>;
@@ -115,8 +115,9 @@ export async function strike(
 }
 
 /** Resolves with the object's name, and the function that deletes it. */
-async function create({ kube, recordUndo }: WithKube, name: string, spec: Spec) {
+async function create({ kube, recordUndo, announceFault }: WithKube, name: string, spec: Spec) {
   await requireEmbeddedCluster({ kube });
+  announceFault?.(spec);
   const metadata = { name: `drill-${name}-${randomUUID().slice(0, 5)}` };
   const forget = recordUndo?.({ kind: "fault", name: metadata.name });
   try {

@@ -102,6 +102,8 @@ export interface FaultReport {
   readonly atMs: number;
   /** How long its preparations took before `atMs`, if it has any. */
   readonly preparedMs?: number;
+  /** Time from the injection until the drill had undone it. Absent if there was nothing to undo, and in older reports. */
+  readonly healedMs?: number;
   /** Set if the drill ended before the service had recovered. Its times then count until that end. */
   readonly isUnsettled?: boolean;
   /**

@@ -65,6 +65,7 @@ export async function wipePod(
 export async function crashPod(context: PodFaultContext, pod: Pod): Promise<void> {
   const current = async () => (await context.pods()).find((each) => nameOf(each) === nameOf(pod));
   const target = targetOf((await current()) ?? pod);
+  context.announceFault?.({ kind: "kill", pods: [nameOf(pod)] });
   await killProgram(context, target);
   log(context, `SIGKILL in ${nameOf(pod)}`);
   await context.waitFor("the container to start again", async () => hasRestarted(target, await current()));

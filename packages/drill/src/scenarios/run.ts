@@ -1,14 +1,18 @@
 /** Runs a system's fault scenarios one after the other, and summarizes their results. */
 import { setTimeout as delay } from "node:timers/promises";
-import { INSTALLATION_LABEL, type KubeObject, resources } from "@coracle/kube";
+import { INSTALLATION_LABEL, resources } from "@coracle/kube";
 import { Random } from "@coracle/sim";
+import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext, WithSite } from "../context.ts";
 import { DrillError, isDrillError } from "../errors.ts";
+import type { AllowedExit } from "../exits.ts";
 import { findStuckPod } from "../readiness.ts";
-import { NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
+import { exitAnomalies, NOTHING_SHOWN, skippedText, unreachableMessage } from "../report.ts";
 import { type Comparison, comparisonFacts, comparisonText } from "../storage/comparison.ts";
 import { type DataChecks, DataWatch } from "../storage/data-watch.ts";
+import { allowedExitLines } from "../summary.ts";
 import { waitUntilNone } from "../wait.ts";
+import { ScenarioExits, withExits } from "./exits.ts";
 import { mergeVerdicts } from "./steps.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
@@ -22,6 +26,10 @@ export interface RunScenariosOptions {
     "kube" | "namespace" | "installation" | "exec" | "reach" | "findLosses" | "recordUndo" | "ownFolder"
   >;
   readonly scenarios: readonly string[];
+  /** Chooses the pods whose exits count. Default: all of the installation. */
+  readonly isWatched?: ((pod: Pod) => boolean) | undefined;
+  /** Exits that pods make on purpose, beside those that the plug-in names. */
+  readonly allowExits?: readonly AllowedExit[] | undefined;
   readonly seed: number;
   readonly timeoutMs: number;
   readonly holdMs: number;
@@ -44,19 +52,25 @@ export async function runScenarios(
   const options = "site" in given ? { ...given, context: given.site } : given;
   const { system, cluster, plugin, scenarios, seed } = options;
   const startedAt = new Date().toISOString();
+  const originMs = performance.now();
+  const now = (): number => Math.round(performance.now() - originMs);
+  const allowExits = [...(plugin.allowExits ?? []), ...(options.allowExits ?? [])];
+  using watch = new ScenarioExits({ ...options.context, allowExits, now });
+  await watch.start(options.isWatched ?? ((pod) => isOwn(options, pod)));
   const random = new Random(seed);
   const results: ScenarioResult[] = [];
   const data = new DataWatch(options);
   let hasEndedEarly = false;
   // Records the result, and resolves with whether later scenarios can still run.
   const run = async (scenario: string, runScenario: () => Promise<ScenarioVerdict>): Promise<boolean> => {
-    const beganMs = performance.now();
+    const atMs = now();
     const { gaveUp = false, ...verdict } = await runOrSkip(runScenario);
     const notes = data.takeNotes();
     hasEndedEarly ||= gaveUp;
     results.push({
       scenario,
-      durationMs: Math.round(performance.now() - beganMs),
+      atMs,
+      durationMs: now() - atMs,
       ...verdict,
       ...(notes.length > 0 && { notes }),
     });
@@ -72,8 +86,12 @@ export async function runScenarios(
       if (!scenario) throw new DrillError("bad-plan", `${system} has no scenario ${name}.`);
       const title = `${name} ${n + 1}/${scenarios.length}`;
       options.report(`${title}: ${scenario.summary}`);
-      const context = contextOf(options, random, data, (line) => options.report(`${title}: ${line}`));
-      if (!(await run(name, async () => withRepair(await scenario.run(context, shared), data)))) break;
+      const context: ScenarioContext = {
+        ...contextOf(options, random, data, (line) => options.report(`${title}: ${line}`)),
+        announceFault: (spec) => watch.announce(spec),
+      };
+      const runWatched = () => watch.during(name, async () => withRepair(await scenario.run(context, shared), data));
+      if (!(await run(name, runWatched))) break;
     }
     hasFinished = true;
   } finally {
@@ -82,8 +100,14 @@ export async function runScenarios(
       plugin.end && run(FINAL_CHECK_NAME, () => plugin.end?.(outerContext, shared) as Promise<ScenarioVerdict>);
     await (hasFinished ? finalCheck : finalCheck?.catch(() => undefined));
   }
-  return { system, cluster, startedAt, seed, results, ...judge(results, await data.compare({ hasEndedEarly })) };
+  const comparison = await data.compare({ hasEndedEarly });
+  const exits = await watch.exits();
+  const judged = withExits(results, exits);
+  return { system, cluster, startedAt, seed, results: judged, exits, ...judge(judged, comparison) };
 }
+
+const isOwn = ({ context: { installation }, system }: RunScenariosOptions, { metadata }: Pod): boolean =>
+  installation === undefined || installation === (metadata?.labels?.[INSTALLATION_LABEL] ?? system);
 
 /** Waits until a wiped member is intact again. What the scenario has found is kept if that fails. */
 async function withRepair(verdict: ScenarioVerdict, data: DataWatch): Promise<ScenarioVerdict> {
@@ -126,12 +150,9 @@ function contextOf(
 ): ScenarioContext {
   const { context, holdMs, timeoutMs, signal } = options;
   const pause = (forMs: number): Promise<void> => delay(forMs, undefined, signal && { signal });
-  const isOwn = ({ metadata }: KubeObject): boolean =>
-    context.installation === undefined ||
-    context.installation === (metadata?.labels?.[INSTALLATION_LABEL] ?? options.system);
   const pods = async () => {
     const { items } = await context.kube.list(resources.pods, { namespace: context.namespace });
-    return items.filter((pod) => pod.metadata?.deletionTimestamp === undefined && isOwn(pod));
+    return items.filter((pod) => pod.metadata?.deletionTimestamp === undefined && isOwn(options, pod));
   };
   // The cause is only a hint, so an API that does not answer must not end the wait.
   const findCause = () => pods().then(findStuckPod, () => undefined);
@@ -165,7 +186,13 @@ export function scenarioSummary(report: ScenarioReport): string {
     ...(result.skipped === undefined ? [] : [`    ${skippedText("it", result.skipped)}`]),
   ]);
   const unexplained = (report.comparison?.unexplained ?? []).map((violation) => `  BROKEN: ${violation}`);
-  return [`${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`, "", ...lines, ...unexplained].join("\n");
+  const logs = exitAnomalies(report.exits).flatMap(({ sentence, log = [] }) => [
+    "",
+    sentence,
+    ...log.map((line) => `  | ${line}`),
+  ]);
+  const title = `${system} on ${cluster}, seed ${seed}: ${scenarioVerdict(report)}`;
+  return [title, "", ...lines, ...unexplained, ...allowedExitLines(report), ...logs].join("\n");
 }
 
 /** The verdict in a few words. */

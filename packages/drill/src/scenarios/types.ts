@@ -4,6 +4,7 @@
  * afterwards. Its module exports them as `drill`.
  */
 import type { ScenarioContext } from "../context.ts";
+import type { AllowedExit, ContainerExit } from "../exits.ts";
 import type { Comparison } from "../storage/comparison.ts";
 import type { Unchecked } from "../unchecked.ts";
 
@@ -42,6 +43,8 @@ export interface ScenarioPlugin<Shared = undefined> {
   readonly usual: readonly string[];
   /** Ports of the pods that the scenarios connect to. Default: none. */
   readonly ports?: readonly number[];
+  /** Exits that the pods make on purpose. Any other that no fault has caused breaks a promise. */
+  readonly allowExits?: readonly AllowedExit[];
   /** Called once, before the first scenario. */
   begin?<Caller>(context: RunContext<Caller>): Promise<Shared>;
   /** Called once after the last scenario, even if one has failed. Checks what only all of them together can show. */
@@ -50,6 +53,8 @@ export interface ScenarioPlugin<Shared = undefined> {
 
 export interface ScenarioResult extends ScenarioVerdict {
   readonly scenario: string;
+  /** When it began, since the report's `startedAt`. Older reports lack it. */
+  readonly atMs?: number;
   readonly durationMs: number;
   /** What a disk fault has changed, and how it was repaired, as sentences. */
   readonly notes?: readonly string[];
@@ -61,6 +66,8 @@ export interface ScenarioReport {
   readonly startedAt: string;
   readonly seed: number;
   readonly results: readonly ScenarioResult[];
+  /** The exits of containers that no fault has caused. Older reports lack them. */
+  readonly exits?: readonly ContainerExit[];
   /** The final check of the members' data. Absent for a system that has none, and in older reports. */
   readonly comparison?: Comparison;
   /** Set if the drill was inconclusive, with the reason. */
