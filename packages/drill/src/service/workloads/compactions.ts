@@ -40,12 +40,14 @@ const WATCH_DELETION = "Watch from a compacted deletion";
 export const COMPACTION_CHECKS = ["Defragment", READ_AT, READ_BEFORE, WATCH_AT, WATCH_DELETION, ENDLESS_TXN];
 
 const WRITES = ["Put", "Put", "Put", "Txn", "Txn", "DeleteRange", "DeleteRange", "LeaseGrant", "LeaseRevoke"];
-const MAX_WRITES = 12;
+const MAX_WRITES = 8;
 /** At the revision of a deletion, a store must keep the event although no read sees the key. */
 const DELETION_SHARE = 0.8;
 const DEFRAGMENT_SHARE = 0.3;
+/** At first no compaction stays, since an outage would keep it, and leave time for few others. */
+const OPENING_MS = 20_000;
 /** Some series follow each other at once. The long pauses leave the other workloads a history to replay. */
-const PAUSES_MS = [0, 0, 0, 5000, 20_000];
+const PAUSES_MS = [0, 5000, 20_000];
 /** More than a store usually has members. */
 const ANSWERS_IN_A_ROW = 6;
 
@@ -77,11 +79,16 @@ export function planCompactions(round: Round, now: () => number): RoundPlan<In, 
       request,
       expected: [applyEtcd(state, request)],
     });
-    const watch = drawWatch(state, random, revision);
+    // A member may be asked only once, so one watch leaves nothing out.
+    const whole = {
+      watch: { ...ALL_KEYS, startRevision: revision },
+      until: state.history.at(-1)?.revision ?? revision,
+    };
+    const watches = [whole, drawWatch(state, random, revision) ?? []].flat();
     const watchOp = hasDeletion(compacted) ? WATCH_DELETION : WATCH_AT;
     const inputs = [
       predicted(READ_AT, drawRange(state, random, revision)),
-      ...(watch ? [predicted(watchOp, { ...watch, isAtCompaction: true })] : []),
+      ...watches.map((watch) => predicted(watchOp, { ...watch, isAtCompaction: true })),
       { op: READ_BEFORE, set, request: { compacted: revision - 1 }, expected: ["compacted"] },
     ].filter(({ op }) => operations.includes(op));
     for (const input of inputs) if ((yield { ...input, isImmediate: true }).kind !== "done") return false;
@@ -90,10 +97,11 @@ export function planCompactions(round: Round, now: () => number): RoundPlan<In, 
   let compactedRevision = 0;
   function* compact(set: number, { revision }: Revision): Script<In, Out> {
     const request = { compact: { revision, physical: random.chance(0.5) } };
-    yield* untilAnswered<In, Out>({ op: "Compact", set, request, expected: ["OK"] });
+    yield* untilAnswered<In, Out>({ op: "Compact", set, request, expected: ["OK"], isImmediate: true });
     compactedRevision = revision;
   }
   function* client(): Script<In, Out> {
+    const openingEndsAt = now() + OPENING_MS;
     for (;;) {
       for (let left = 1 + random.int(MAX_WRITES); left > 0; left--) yield* write(random.pick(writes));
       const set = sets.length - 1;
@@ -104,11 +112,11 @@ export function planCompactions(round: Round, now: () => number): RoundPlan<In, 
       const last = random.chance(DELETION_SHARE) ? recent.findLast(hasDeletion) : recent.at(-1);
       // A watch is known to have missed an event only when it delivers a later one.
       if (!last || !(yield* write("Put"))) continue;
-      for (const each of recent.slice(0, recent.indexOf(last))) {
+      for (const each of recent.slice(0, recent.indexOf(last) + 1)) {
         yield* compact(set, each);
         yield* check(set, each);
       }
-      yield* compact(set, last);
+      if (now() < openingEndsAt) continue;
       if (operations.includes("Defragment") && random.chance(DEFRAGMENT_SHARE))
         yield { op: "Defragment", set, request: "defragment", expected: ["OK"] };
       const endsAt = now() + random.pick(PAUSES_MS);
