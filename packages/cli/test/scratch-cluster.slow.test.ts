@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isAlive } from "@coracle/cluster/identity";
 import { expect, it, onTestFinished } from "vitest";
+import { coracleHome } from "../src/home.ts";
 import { tempDir } from "./temp-dir.ts";
 
 const compiled = (path: string): string => JSON.stringify(new URL(`../dist/${path}`, import.meta.url).href);
@@ -43,3 +44,16 @@ it.each(["starts", "runs a command"])(
   },
   60_000,
 );
+
+it("an interrupted command rejects, and its cluster is removed", async () => {
+  // It starts compiled programs by their paths.
+  const { ScratchCluster } = await import("../dist/failure/scratch-cluster.js");
+  const home = coracleHome({ CORACLE_HOME: tempDir() });
+  const stop = new AbortController();
+  const run = async () => {
+    await using cluster = await ScratchCluster.create(home);
+    await cluster.run(["up", "kvstore"], stop.signal, () => stop.abort());
+  };
+  await expect(run()).rejects.toMatchObject({ name: "AbortError" });
+  expect(readdirSync(join(home.dir, "drills"))).toEqual([]);
+}, 60_000);
