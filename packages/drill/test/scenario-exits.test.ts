@@ -18,7 +18,7 @@ interface Story {
   readonly allowExits?: readonly object[];
 }
 
-function drill({ kind, pod = "node-0", exitCode, restartPolicy, allowExits }: Story) {
+function drill({ kind, pod = "node-0", exitCode, restartPolicy, ...rest }: Story) {
   const podOf = (name: string, lastState = {}) => ({
     metadata: { name, uid: name },
     spec: { restartPolicy, containers: [{ name: "node" }] },
@@ -37,6 +37,7 @@ function drill({ kind, pod = "node-0", exitCode, restartPolicy, allowExits }: St
     await change(podOf(pod, { terminated: { exitCode, containerID: "second" } }));
     return { facts: { height: 7 }, broken: [] };
   };
+  const { allowExits } = { allowExits: [], ...rest };
   const plugin = { allowExits, scenarios: { calm: { run: async () => ({ facts: {}, broken: [] }) }, own: { run } } };
   const options = { system: "chain", cluster: "c", plugin, context: { kube }, scenarios: ["calm", "own"], seed: 1 };
   return runScenarios({ ...options, report() {} } as unknown as RunScenariosOptions);
@@ -59,6 +60,12 @@ it.each<[string, Story]>([
   ["an exit under a wrong clock", { kind: "clock-skew", exitCode: 137 }],
 ])("in a scenario, %s breaks one", async (_, story) => {
   expect((await drill(story)).broken).toEqual([expect.stringMatching(/^own: .* ended by itself .* after own began/)]);
+});
+
+it("a plug-in without allowExits, which may kill in its own way, has its exits reported and passes", async () => {
+  const report = await drill({ exitCode: 137, allowExits: undefined });
+  expect(report.broken).toEqual([]);
+  expect(scenarioSummary(report)).toMatch(/node-0 .*That is allowed/);
 });
 
 it("the exit and its log are in the summary, in JUnit and in the bug report", async () => {

@@ -18,6 +18,7 @@ import { scenario } from "./drill/scenario.ts";
 
 export const drill: ScenarioPlugin = {
   usual: ["kill", "partition", "outage", "power-loss", "wipe"],
+  allowExits: [],
   scenarios: {
     ...podScenarios("one node's", (summary, fault) => scenario(summary, onOneNode(fault))),
     partition: scenario("half of the nodes cut off from the others, then healed", partition),

@@ -20,6 +20,7 @@ const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<DrillMonitor> = {
   usual: ["kill", "halves", "outage", "power-loss", "wipe"],
+  allowExits: [],
   ports: PORTS,
   scenarios: {
     ...podScenarios("one validator's", (summary, fault) => scenario(summary, onOneValidator(fault))),

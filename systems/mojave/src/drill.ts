@@ -32,6 +32,7 @@ const EMBEDDED_ONLY = "(embedded cluster only)";
 
 export const drill: ScenarioPlugin<Observation> = {
   usual: ["kill", "delete", "partition", "outage", "power-loss", "wipe"],
+  allowExits: [],
   ports: PORTS,
   scenarios: {
     ...podScenarios("the leader's", (summary, fault) => scenario(summary, endLeader(fault)), { isLeader: true }),

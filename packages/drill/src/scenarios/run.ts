@@ -16,6 +16,9 @@ import { ScenarioExits, withExits } from "./exits.ts";
 import { mergeVerdicts } from "./steps.ts";
 import type { ScenarioPlugin, ScenarioReport, ScenarioResult, ScenarioVerdict } from "./types.ts";
 
+/** A plug-in that says nothing about exits may kill in ways of its own, which it does not announce. */
+const ANY_EXIT: AllowedExit = {};
+
 export interface RunScenariosOptions {
   readonly system: string;
   /** Name of the cluster, for the report. */
@@ -54,7 +57,8 @@ export async function runScenarios(
   const startedAt = new Date().toISOString();
   const originMs = performance.now();
   const now = (): number => Math.round(performance.now() - originMs);
-  const allowExits = [...(plugin.allowExits ?? []), ...(options.allowExits ?? [])];
+  const isStrict = plugin.allowExits !== undefined || options.allowExits !== undefined;
+  const allowExits = isStrict ? [...(plugin.allowExits ?? []), ...(options.allowExits ?? [])] : [ANY_EXIT];
   using watch = new ScenarioExits({ ...options.context, allowExits, now });
   await watch.start(options.isWatched ?? ((pod) => isOwn(options, pod)));
   const random = new Random(seed);

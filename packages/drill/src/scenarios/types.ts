@@ -43,7 +43,10 @@ export interface ScenarioPlugin<Shared = undefined> {
   readonly usual: readonly string[];
   /** Ports of the pods that the scenarios connect to. Default: none. */
   readonly ports?: readonly number[];
-  /** Exits that the pods make on purpose. Any other that no fault has caused breaks a promise. */
+  /**
+   * Exits that the pods make on purpose. Any other that no fault has caused breaks a promise, so `[]` allows none. Default:
+   * exits are only reported.
+   */
   readonly allowExits?: readonly AllowedExit[];
   /** Called once, before the first scenario. */
   begin?<Caller>(context: RunContext<Caller>): Promise<Shared>;
