@@ -1,6 +1,7 @@
 /**
- * Writes docs/reference from the tables in the compiled code, and the README's figures from bench/results: `npm run
- * reference`. With `--check` it writes nothing, prints the pages that are out of date, and fails if there are any.
+ * `npm run reference` writes docs/reference from the tables in the compiled code, the README's figures from
+ * bench/results, and the YAML that the systems have in common. With `--check` it writes nothing, prints the files that
+ * are out of date, and fails if there are any.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,6 +11,7 @@ import { withFigures } from "./reference/figures.mjs";
 import { PROGRAMS, programs } from "./reference/programs.mjs";
 import { redisCommands, rpcMethods } from "./reference/protocols.mjs";
 import { root } from "./reference/tables.mjs";
+import { yamlFiles } from "./reference/yaml/index.mjs";
 
 const PAGES = [
   ...Object.keys(PROGRAMS).map((name) => [name, `${name}: commands and settings`, () => programs(name)]),
@@ -37,6 +39,7 @@ function update(path, text) {
   }
 }
 
+for (const [path, text] of yamlFiles()) update(path, text);
 update("README.md", withFigures(readFileSync(join(root, "README.md"), "utf8")));
 for (const [name, title, sections] of PAGES)
   update(`docs/reference/${name}.md`, `${[NOTE, `# ${title}`, ...(await sections())].filter(Boolean).join("\n\n")}\n`);
