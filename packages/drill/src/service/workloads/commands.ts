@@ -77,11 +77,17 @@ export function planCommands<State, Request>(
     sets.push({ number: sets.length, state: model.create(kind, round) });
     return sets.at(-1) as KeySet<State>;
   };
-  function* inspect({ number, state, uncertain, isAbandoned }: KeySet<State>): Script<In, Out> {
+  function* inspect({ number, state, uncertain, isAbandoned }: KeySet<State>, isImmediate = false): Script<In, Out> {
     if (isAbandoned) return;
     const [request, reply] = model.inspect(state);
     const expected = uncertain ? [reply, model.inspect(uncertain)[1]] : [reply];
-    yield* untilAnswered<In, Out>({ op: model.inspectsBy?.(state) ?? "inspect", set: number, request, expected });
+    yield* untilAnswered<In, Out>({
+      op: model.inspectsBy?.(state) ?? "inspect",
+      set: number,
+      request,
+      expected,
+      isImmediate,
+    });
   }
   /** Finds a set to which the command applies. */
   function choose(op: string, own: readonly KeySet<State>[]) {
@@ -122,7 +128,7 @@ export function planCommands<State, Request>(
         // The reads outlast an outage, in which each further write would cost a set. And they see what a failover or a
         // restart has left, before a write hides it.
         if (outcome.kind !== "done") for (const each of new Set([set, ...own])) yield* inspect(each);
-        else if (random.chance(INSPECT_SHARE)) yield* inspect(set);
+        else if (random.chance(INSPECT_SHARE)) yield* inspect(set, true);
       }
       if (!chosen || random.chance(REVISIT_SHARE))
         yield* inspect(random.pick([...own, ...sets.filter(({ isRetired }) => isRetired)]));

@@ -104,12 +104,12 @@ function afterEffect(cause: unknown): never {
 
 /** `named` gives the model's words the form in which they are sent. */
 export async function sendCase(channel: RedisChannel, request: RedisCase, named: (words: Words) => Command) {
-  const { clear, expire: expiring, watch, blocked, through, commands } = request;
+  const { setUp, expire: expiring, watch, blocked, through, commands } = request;
   const inFull = (word: string): string => named([word])[0] as string;
   const keys = named([...KEYS, SCRATCH_KEY]);
   // A transaction would end its own connection's watch.
   const watcher = watch && through.includes("MULTI") ? await channel.other("watcher") : channel;
-  if (clear) await channel("DEL", inFull(clear));
+  if (setUp) await channel(...named(setUp));
   const isWatchedToEnd = watch !== undefined && expiring !== undefined && !expiring.fields;
   const fields = expiring?.fields?.map(inFull);
   const isInTime = expiring && (await expire(watcher, inFull(expiring.key), fields, isWatchedToEnd));

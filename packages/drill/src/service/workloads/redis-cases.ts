@@ -14,7 +14,8 @@ import { isDeepStrictEqual } from "node:util";
 import { ANY, oneOf } from "../../anomalies/commands.ts";
 import type { Round } from "../../client-workload.ts";
 import type { Prediction } from "./commands.ts";
-import { drawSome, exists, KEYS, type Key, SCRATCH_KEY, secondsOf, type Words } from "./redis-types/draw.ts";
+import { drawSome, exists, FIELDS, KEYS, type Key, SCRATCH_KEY, secondsOf, type Words } from "./redis-types/draw.ts";
+import type { ExpiringFields } from "./redis-types/expiring-hashes.ts";
 import { clear, type Given, otherKey, planAny, planCommand, type State, TYPES, visible } from "./redis-types/types.ts";
 import { WAITERS } from "./redis-types/waiters.ts";
 
@@ -23,8 +24,8 @@ const MAX_COMMANDS = { alone: 1, pipeline: 20, MULTI: 6, EVAL: 20, "EVAL in MULT
 export type Through = keyof typeof MAX_COMMANDS;
 
 export interface RedisCase {
-  /** Sent first, so that a client can block on the key. */
-  readonly clear?: Key;
+  /** Sent first, so that a client can block on the key, or so that it has fields to expire. */
+  readonly setUp?: Words | undefined;
   /** The commands follow at once, when a server may not have removed it yet. */
   readonly expire?: { readonly key: Key; readonly fields?: readonly string[] };
   readonly watch?: Key;
@@ -184,6 +185,14 @@ function drawThrough(op: string, features: ReadonlySet<string>, { random, operat
   return offered.length > 0 ? random.pick(offered) : undefined;
 }
 
+/** Gives a hash the fields that it lacks, and returns the command for that. */
+function fill({ values }: State, key: Key, { value }: Round): Words | undefined {
+  const hash = values[key] as ExpiringFields;
+  const [missing, number] = [FIELDS.filter((field) => !(field in hash)), value()];
+  for (const field of missing) hash[field] = { number, ttl: 0 };
+  return missing.length > 0 ? ["HSET", key, ...missing.flatMap((field) => [field, number])] : undefined;
+}
+
 function drawCase(op: string, state: State, round: Round): Prediction<RedisCase> | undefined {
   const { random } = round;
   const features = drawFeatures(op, state, round);
@@ -191,13 +200,14 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
   if (!through) return undefined;
   const key = random.pick(KEYS);
   const waiter = op === "SPOP" ? undefined : WAITERS[[...features].find((each) => each in WAITERS) ?? ""];
+  const hasFields = features.has("expiry of a field");
+  const filling = hasFields ? fill(state, key, round) : undefined;
   const stored = Object.keys(state.values[key] as object);
 
   // Servers differ in whether they count a field that has expired, so its hash keeps another, and it is set again.
-  const hasFields = features.has("expiry of a field") && stored.length > 1;
   const fields = hasFields ? drawSome(stored, random).slice(0, stored.length - 1) : undefined;
   const isExpiring = hasFields || (features.has("expiry") && stored.length > 0);
-  if (op === "expiry of a field" ? !fields : op === "expiry" && (!isExpiring || fields)) return undefined;
+  if (op === "expiry" && (!isExpiring || hasFields)) return undefined;
   const isCleared = waiter !== undefined && !isExpiring && state.type !== "stream";
   if (fields) for (const field of fields) Reflect.deleteProperty(state.values[key] as object, field);
   else if (isExpiring || isCleared) clear(state, key);
@@ -213,7 +223,7 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
     body.shortenTtl(shortLived, isOutlasted);
   else if (op === "PEXPIRE" || op === "expiry within a script") return undefined;
   const maxCount = Math.min(MAX_COMMANDS[through], state.type === "text" ? MAX_TEXT_COMMANDS : Infinity);
-  const count = 1 + random.int(random.pick([1, maxCount, maxCount])) - Number(op === "SPOP");
+  const count = random.pick([1, 1 + random.int(maxCount), maxCount, maxCount]) - Number(op === "SPOP");
   const changesTypeAt = features.has("change of type") && !keepsKeys ? random.int(count + 1) : -1;
   for (let n = 0; n <= count; n++) {
     // Not the key of a blocked client: most versions of Redis would not wake it (redis/redis#15452).
@@ -239,7 +249,7 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
   const watch = isWatchedToEnd ? key : features.has("WATCH") ? [...body.changed][0] : undefined;
   if (op === "WATCH" && !watch) return undefined;
   const request: RedisCase = {
-    ...(isCleared && { clear: key }),
+    setUp: isCleared ? ["DEL", key] : filling,
     ...(isExpiring && { expire: { key, ...(fields && { fields }) } }),
     ...(watch && { watch }),
     ...(blocked && { blocked: blocked[0] }),

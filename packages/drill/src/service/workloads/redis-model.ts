@@ -27,7 +27,8 @@ export const redisModel: DataModel<State, RedisRequest> = {
     ...times(2, "SET", "LPUSH", "HSET", "HSET", "SADD", "ZADD", "XADD", "XADD", "XREADGROUP", "XGROUP"),
     ...times(6, "EXPIRE"),
     ...times(3, ...Object.keys(WAITERS), "SPOP", "PEXPIRE", "change of type", "EVAL in MULTI"),
-    ...times(8, "MULTI", "WATCH", "EVAL", "pipeline", "expiry", "expiry of a field"),
+    // A drill has time for some thousand round trips, and these try many commands in each.
+    ...times(12, "MULTI", "WATCH", "EVAL", "pipeline", "expiry", "expiry of a field"),
   ],
   probe: "probe",
   kinds: ALL_TYPES.length,
