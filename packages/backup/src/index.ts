@@ -3,6 +3,8 @@
  * `@coracle/backup/archive` has scheduled backups to a folder or an S3 bucket, and point-in-time recovery.
  */
 
+export { formatBytes } from "@coracle/base";
+export { claimsOfPod, copiesOf, deleteClaims, membersLike } from "@coracle/kube/members";
 export { BackupError, type BackupErrorCode, DivergedError, isBackupError, isDiverged } from "./errors.ts";
 export { isLocalFailure } from "./local-failure.ts";
 export type {
@@ -16,8 +18,6 @@ export type {
   SaveKeysOptions,
   SaveOptions,
 } from "./module.ts";
-export { claimsOfPod, deleteClaims } from "./pods/claims.ts";
-export { copiesOf, membersLike } from "./pods/copies.ts";
 export { type ApiServerAccess, execWithStreams, KILLED, type PodExec } from "./pods/exec.ts";
 export { JSON_LINES_VARIABLE, parsePodLine, progressLine, readReport, wantsJsonLines } from "./pods/lines.ts";
 export { olderKeptIn, olderReplacedIn } from "./pods/older-lines.ts";
@@ -42,4 +42,3 @@ export {
 export { counted, Progress, type StepSize } from "./progress.ts";
 export { removeAtExit } from "./remove-at-exit.ts";
 export { saveFolder } from "./save-folder.ts";
-export { formatBytes, formatTime } from "./units.ts";

@@ -1,7 +1,9 @@
 /** Reads the moment of a restore as people and their logs write it, but only if it can mean nothing else. */
+
+import { formatTime } from "@coracle/base";
 import { parseHumanDurationMs } from "@coracle/base/duration";
 import { BackupError } from "./errors.ts";
-import { DAY_MS, formatTime } from "./units.ts";
+import { DAY_MS } from "./units.ts";
 
 const CLOCK_TIME = /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(Z|UTC|GMT|[+-][\d:]+(?: UTC)?)?$/;
 /** Go prints `+0000 UTC`. Names such as CST or IST stand for several zones. */

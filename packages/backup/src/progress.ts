@@ -1,5 +1,5 @@
 /** Words the progress of long work, such as `step 2 of 4, sending the keys: 37 % of 56.6 MiB, 12.3 MiB/s`. */
-import { formatBytes } from "./units.ts";
+import { formatBytes } from "@coracle/base";
 
 const REPORT_INTERVAL_MS = 2000;
 

@@ -1,5 +1,5 @@
 /** Reads metrics of pods through the API server, which can reach them on every cluster. */
-import { formatBytes } from "@coracle/backup";
+import { formatBytes } from "@coracle/base";
 import { oneLineEach } from "@coracle/base/quote";
 import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";

@@ -3,7 +3,7 @@
  * recovered, and records the downtime.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { copiesOf } from "@coracle/backup";
+import { copiesOf } from "@coracle/kube/members";
 import { Random } from "@coracle/sim";
 import { Admissions } from "./admissions.ts";
 import type { RunDrillOptions } from "./drill.ts";

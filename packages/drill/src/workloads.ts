@@ -1,6 +1,7 @@
 /** Operations on StatefulSets, Deployments and PersistentVolumeClaims, shared by faults and scenarios. */
-import { claimsOfPod, deleteClaims as deleteOwnClaims } from "@coracle/backup";
+
 import { ifFound, type KubeClient, type Resource, resources } from "@coracle/kube";
+import { claimsOfPod, deleteClaims as deleteOwnClaims } from "@coracle/kube/members";
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "./errors.ts";

@@ -1,7 +1,9 @@
 /** The running agent. It follows whichever store the members are, and keeps no state outside the destination. */
+
+import { formatTime } from "@coracle/base";
 import { createSerialQueue } from "@coracle/base/async";
 import { BackupError } from "../errors.ts";
-import { formatTime, MINUTE_MS } from "../units.ts";
+import { MINUTE_MS } from "../units.ts";
 import { claimStore, type Departure } from "./claim.ts";
 import { describeSource, type Sighting } from "./context.ts";
 import { FENCE_EVERY_MS, Fence } from "./fence.ts";

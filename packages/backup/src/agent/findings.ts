@@ -1,10 +1,12 @@
 /** What the agent reports of its store, beyond how far it has come. Pure. */
+
+import { formatTime } from "@coracle/base";
 import { lastSeenMs, placeOf } from "../catalogue/lineage.ts";
 import { recipientsIn } from "../catalogue/listing.ts";
 import type { Catalogue } from "../catalogue/types.ts";
 import { diskIdOf } from "../format/names.ts";
 import { formatLocation } from "../location.ts";
-import { DAY_MS, formatTime } from "../units.ts";
+import { DAY_MS } from "../units.ts";
 
 export interface Findings {
   /** When the store has forked from another, unless a restore has followed. */

@@ -1,3 +1,4 @@
+import { formatBytes, formatTime } from "@coracle/base";
 import { continues } from "../catalogue/branches.ts";
 import { holesAfter, withLostBases } from "../catalogue/coverage.ts";
 import { isRestoredSinceBackup } from "../catalogue/lineage.ts";
@@ -13,7 +14,6 @@ import { countBytes } from "../progress.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import { checkEncryption } from "../settings.ts";
 import type { BackupSystem, RecoveryContext } from "../source.ts";
-import { formatBytes, formatTime } from "../units.ts";
 import { type ClaimContext, claimStore, findOwnStore, recordParent } from "./claim.ts";
 import { describeSource, type ShardContext, type Sighting, storeChanged } from "./context.ts";
 import { LogWriter } from "./log-writer.ts";

@@ -2,9 +2,10 @@
  * Chooses the store of a recovery. A store with data stays in its own lineage. One without takes the history that the
  * destination leads to, if there is only one. Wherever two histories could be meant, the operator must name one.
  */
+
+import { formatTime } from "@coracle/base";
 import { BackupError } from "../errors.ts";
 import { formatLocation, isElsewhere, isSamePlace, type Location } from "../location.ts";
-import { formatTime } from "../units.ts";
 import { hasLog, lacksOnlyLeavingShards, newestMoment, restorableRanges } from "./coverage.ts";
 import {
   firstSeenMs,

@@ -1,9 +1,10 @@
 /** What `backups list` says of a store. */
+
+import { formatBytes, formatTime } from "@coracle/base";
 import { columns } from "@coracle/base/cli";
 import { type Gap, spanId } from "../format/names.ts";
 import type { EventsRecord } from "../format/records.ts";
 import { formatLocation, type Location } from "../location.ts";
-import { formatBytes, formatTime } from "../units.ts";
 import { allShards, hasLog, newestMoment, restorableRanges, routesOf, sizeOf } from "./coverage.ts";
 import { placeOf } from "./lineage.ts";
 import { contains, formatRange, type TimeRange } from "./ranges.ts";

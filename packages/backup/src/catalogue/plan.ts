@@ -1,7 +1,8 @@
 /** Chooses the moment and the objects of a recovery. Where a choice could lose data unnoticed, it refuses. */
+
+import { formatTime } from "@coracle/base";
 import { BackupError } from "../errors.ts";
 import { catalogueFolder, spanId } from "../format/names.ts";
-import { formatTime } from "../units.ts";
 import { chooseStore, momentIn, outOfRange, type RecoveryTarget } from "./choose.ts";
 import { allShards, newestMoment, onPresentClock, type Route, restorableRanges, routesOf } from "./coverage.ts";
 import { contains, formatRanges } from "./ranges.ts";

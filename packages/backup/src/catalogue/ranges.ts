@@ -1,4 +1,4 @@
-import { formatTime } from "../units.ts";
+import { formatTime } from "@coracle/base";
 
 /** Whole milliseconds since 1970. Both ends belong to it. */
 export interface TimeRange {

@@ -1,10 +1,12 @@
 /** What the members' answers allow. Pure. */
+
+import { formatBytes } from "@coracle/base";
 import type { Route } from "../catalogue/coverage.ts";
 import type { Plan } from "../catalogue/plan.ts";
 import { BackupError, MemberError } from "../errors.ts";
 import { diskIdOf } from "../format/names.ts";
 import type { StagedCopy, Unsuited } from "../source.ts";
-import { DAY_MS, formatBytes } from "../units.ts";
+import { DAY_MS } from "../units.ts";
 import type { Member } from "./links.ts";
 import type { InstallJob } from "./types.ts";
 

@@ -1,10 +1,11 @@
 /** Restores a store whose members have no data, without its log and without scratch space. See types.ts. */
+
+import { formatBytes, formatTime } from "@coracle/base";
 import { retrying } from "../destination/retries.ts";
 import { MemberError } from "../errors.ts";
 import { counted, Progress } from "../progress.ts";
 import { checked, type FetchResult, resultOf, withOlderRoutes } from "../recovery/fetch.ts";
 import type { BackupSystem, InstallSystem, ShardHistory, Unsuited } from "../source.ts";
-import { formatBytes, formatTime } from "../units.ts";
 import { withLinks } from "./links.ts";
 import { type InstallOptions, type InstallPlan, planFor, readerOf, withRoutes } from "./plan.ts";
 import { runPlan } from "./run.ts";

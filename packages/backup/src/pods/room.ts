@@ -1,9 +1,8 @@
 /** Checks that volumes have room for a restored chain beside the present one, before any of them is written. */
-import { messageOf } from "@coracle/base";
+import { formatBytes, messageOf } from "@coracle/base";
 import { ifFound, isPodReady, resources } from "@coracle/kube";
 import { BackupError } from "../errors.ts";
 import type { BackupContext, RestoreOptions } from "../module.ts";
-import { formatBytes } from "../units.ts";
 import { readOutput } from "./output.ts";
 import type { PodFolder } from "./set-aside.ts";
 

@@ -1,5 +1,6 @@
 /** Recovery rebuilds an ordinary backup first, away from the running system. So a bad object changes nothing. */
 
+import { formatTime } from "@coracle/base";
 import type { RecoveryTarget } from "../catalogue/choose.ts";
 import { type Route, routesOf } from "../catalogue/coverage.ts";
 import { type Access, loadCatalogues, noBackupsText } from "../catalogue/load.ts";
@@ -9,7 +10,6 @@ import { retrying } from "../destination/retries.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch, type ScratchOptions } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
-import { formatTime } from "../units.ts";
 import { fillFolder } from "./folder.ts";
 import { checkKey, type HistoryAccess, HistoryReader } from "./history.ts";
 import { checkRoomToRebuild } from "./room.ts";

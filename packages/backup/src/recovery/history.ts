@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { formatTime } from "@coracle/base";
 import { type Route, sizeOf } from "../catalogue/coverage.ts";
 import type { Base } from "../catalogue/types.ts";
 import type { Chunks } from "../destination/types.ts";
@@ -9,7 +10,6 @@ import { damaged, wrongChecksum } from "../format/objects.ts";
 import type { BaseFile } from "../format/records.ts";
 import { countBytes, describeShare, reportTimer } from "../progress.ts";
 import type { LogEntry, ShardHistory } from "../source.ts";
-import { formatTime } from "../units.ts";
 import { type LogBounds, type LogSize, measureLog, type ReadAccess, readLog } from "./read-log.ts";
 import { readRanges } from "./read-ranges.ts";
 

@@ -1,4 +1,6 @@
 /** Reads a branch of the archived log, and checks that no entry is left out. */
+
+import { formatTime } from "@coracle/base";
 import { type Access, listMergedSegments, listSegments } from "../catalogue/load.ts";
 import type { Branch } from "../catalogue/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
@@ -7,7 +9,6 @@ import { readWhole } from "../format/objects.ts";
 import { decodeSegment, MAX_SEGMENT_BYTES, type Segment } from "../format/segment.ts";
 import { prefetch } from "../prefetch.ts";
 import type { LogEntry } from "../source.ts";
-import { formatTime } from "../units.ts";
 
 export interface ReadAccess extends Access {
   readonly root: string;

@@ -1,11 +1,10 @@
-import { messageOf } from "@coracle/base";
+import { formatTime, messageOf } from "@coracle/base";
 import { quoted } from "@coracle/base/quote";
 import { archivePresent, type BackupNowOptions, recordRestore } from "../agent/now.ts";
 import type { Destination } from "../destination/types.ts";
 import { BackupError } from "../errors.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
-import { formatTime } from "../units.ts";
 import { type ArchiveOptions, type FetchResult, fetchBackup } from "./fetch.ts";
 
 const RECORD_TIMEOUT_MS = 90_000;

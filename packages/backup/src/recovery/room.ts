@@ -1,10 +1,10 @@
 /** Checks before the first byte that a backup can be rebuilt. What the log adds to the base backups is not known by then. */
 import { stat } from "node:fs/promises";
+import { formatBytes } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
 import { type Route, sizeOf } from "../catalogue/coverage.ts";
 import { BackupError } from "../errors.ts";
 import type { BackupSystem } from "../source.ts";
-import { formatBytes } from "../units.ts";
 
 export interface RebuildPlaces {
   readonly scratch: string;

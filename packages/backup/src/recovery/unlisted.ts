@@ -1,12 +1,12 @@
 /** No other object refers to the catalogue's newest ones. Their loss shows only by the data that they have left behind. */
 
+import { formatTime } from "@coracle/base";
 import type { RecoveryTarget } from "../catalogue/choose.ts";
 import { type Access, isAbsent, listSegments } from "../catalogue/load.ts";
 import type { Plan } from "../catalogue/plan.ts";
 import { contains } from "../catalogue/ranges.ts";
 import { BackupError } from "../errors.ts";
 import { manifestKey, parseBaseName, parseSpan, spanId, spanKey } from "../format/names.ts";
-import { formatTime } from "../units.ts";
 
 /** A lost manifest looks like an unfinished backup. Either way, the operator may have expected that backup. */
 export async function findUnlistedBases(

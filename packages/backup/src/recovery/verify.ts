@@ -1,4 +1,4 @@
-import { isNoSpace, messageOf } from "@coracle/base";
+import { formatTime, isNoSpace, messageOf } from "@coracle/base";
 import { columns } from "@coracle/base/cli";
 import { continues } from "../catalogue/branches.ts";
 import { runningStoreOf } from "../catalogue/choose.ts";
@@ -11,7 +11,6 @@ import { trialKey } from "../format/names.ts";
 import { noBytes } from "../format/objects.ts";
 import { openScratch } from "../scratch.ts";
 import type { BackupSystem } from "../source.ts";
-import { formatTime } from "../units.ts";
 import { type ArchiveOptions, checked, prepareRecovery, type Recovery, rebuild } from "./fetch.ts";
 import { checkKey, HistoryReader } from "./history.ts";
 import { findUnlistedBases } from "./unlisted.ts";

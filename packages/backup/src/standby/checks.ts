@@ -1,4 +1,6 @@
 /** What must hold before a standby is promoted, and how much it then has. Pure. */
+
+import { formatTime } from "@coracle/base";
 import { onPresentClock } from "../catalogue/coverage.ts";
 import type { Catalogue } from "../catalogue/types.ts";
 import { BackupError, MemberError } from "../errors.ts";
@@ -8,7 +10,6 @@ import { inShard, shardsOf } from "../install/decide.ts";
 import type { Member } from "../install/links.ts";
 import { formatLocation, isElsewhere, type Location } from "../location.ts";
 import { lineStatusOf, outcomeOf } from "../succession/decide.ts";
-import { formatTime } from "../units.ts";
 import { areInStep, copiesOf, copyOf, whyUnable } from "./copies.ts";
 import { EMPTY_SHARD, newestTip, shardsOfSource, silenceLimitMs } from "./next-step.ts";
 import type { Overview } from "./source-reader.ts";

@@ -1,12 +1,12 @@
 /** Keeps each member busy with its next step. One that loads a base backup for minutes holds up no other. */
-import { messageOf } from "@coracle/base";
+import { formatTime, messageOf } from "@coracle/base";
 import { sizeOf } from "../catalogue/coverage.ts";
 import type { Base, Catalogue } from "../catalogue/types.ts";
 import { BackupError, isBackupError } from "../errors.ts";
 import { spanId } from "../format/names.ts";
 import { inShard } from "../install/decide.ts";
 import type { Link } from "../install/links.ts";
-import { formatTime, MINUTE_MS } from "../units.ts";
+import { MINUTE_MS } from "../units.ts";
 import type { Source } from "./choose-source.ts";
 import type { StandbyContext } from "./context.ts";
 import { areInStep, copyOf, factsOf, markOf, whyUnable } from "./copies.ts";

@@ -2,7 +2,7 @@
  * The part of a promotion that can be called off: it checks that the source is gone, claims its place, and gives the members
  * the rest of the archive. What could make it fail is tried before the claim, since that closes the source.
  */
-import { messageOf } from "@coracle/base";
+import { formatTime, messageOf } from "@coracle/base";
 import { sleep, within } from "../agent/runtime.ts";
 import { newestMoment } from "../catalogue/coverage.ts";
 import type { Catalogue } from "../catalogue/types.ts";
@@ -12,7 +12,6 @@ import type { PromotionKind } from "../format/records.ts";
 import type { Seal } from "../install/standby-protocol.ts";
 import { afterAll, lastClaimOf, outcomeOf } from "../succession/decide.ts";
 import { recordsOf } from "../succession/records.ts";
-import { formatTime } from "../units.ts";
 import {
   aliveForMs,
   checkMembers,

@@ -2,7 +2,7 @@
  * Promotes a standby: prepare, seal, record the lineage, commit. Each round begins with what the members say, so it makes no
  * difference whether this process or an earlier one has got them there. The first seal is the point of no return.
  */
-import { messageOf } from "@coracle/base";
+import { formatTime, messageOf } from "@coracle/base";
 import { recordPromotion } from "../agent/fence.ts";
 import { sleep, within } from "../agent/runtime.ts";
 import type { Destination } from "../destination/types.ts";
@@ -12,7 +12,7 @@ import { allEnded, type Link } from "../install/links.ts";
 import { commit } from "../install/run.ts";
 import type { Seal } from "../install/standby-protocol.ts";
 import type { InstallJob } from "../install/types.ts";
-import { formatTime, MINUTE_MS } from "../units.ts";
+import { MINUTE_MS } from "../units.ts";
 import { cachedArchive } from "./archive-cache.ts";
 import type { Wish } from "./checks.ts";
 import type { StandbyContext } from "./context.ts";

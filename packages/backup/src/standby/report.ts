@@ -1,9 +1,10 @@
 /** A standby's status, from what its agent has last seen. Pure. */
+
+import { formatTime } from "@coracle/base";
 import type { Catalogue } from "../catalogue/types.ts";
 import { inShard } from "../install/decide.ts";
 import type { Member } from "../install/links.ts";
 import type { InstallSurvey } from "../source.ts";
-import { formatTime } from "../units.ts";
 import type { Source } from "./choose-source.ts";
 import { copiesOf, copyOf, factsOf, whyUnable } from "./copies.ts";
 import type { Problem } from "./feeder.ts";

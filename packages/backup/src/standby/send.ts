@@ -1,4 +1,6 @@
 /** Sends a base backup, or the log, to members that need the same. The archive is read once for all of them. */
+
+import { formatBytes } from "@coracle/base";
 import { sizeOf } from "../catalogue/coverage.ts";
 import type { Base, Branch } from "../catalogue/types.ts";
 import { BackupError } from "../errors.ts";
@@ -11,7 +13,6 @@ import { collect } from "../prefetch.ts";
 import { HistoryReader } from "../recovery/history.ts";
 import { type ReadAccess, readLog } from "../recovery/read-log.ts";
 import type { LogEntry, ShardFacts } from "../source.ts";
-import { formatBytes } from "../units.ts";
 import type { StandbyContext } from "./context.ts";
 import { copyOf } from "./copies.ts";
 

@@ -1,5 +1,5 @@
 /** The sentences about a store's successor and parent. */
-import { formatTime } from "../units.ts";
+import { formatTime } from "@coracle/base";
 import type { LackedWrites, SuccessionStatus, Successor } from "./status.ts";
 
 /** What the clients of a closed store are told. */

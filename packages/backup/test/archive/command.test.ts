@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
+import { formatTime } from "@coracle/base";
 import { memoryTmpdir, tempDir } from "@coracle/testing";
 import { Registry } from "prom-client";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -14,7 +15,6 @@ import {
   unpackBackup,
 } from "../../src/archive.ts";
 import { chunksOf } from "../../src/format/objects.ts";
-import { formatTime } from "../../src/units.ts";
 import { readRebuilt, ToyStore } from "./toy.ts";
 
 const dir = tempDir(beforeEach, afterEach, memoryTmpdir());

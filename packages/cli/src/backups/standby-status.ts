@@ -1,7 +1,7 @@
 /** What `status` says about a standby, a store that one has replaced, and a store that began as one. */
-import { formatTime } from "@coracle/backup";
+
 import type { StandbyStatus, SuccessionStatus } from "@coracle/backup/archive";
-import { messageOf } from "@coracle/base";
+import { formatTime, messageOf } from "@coracle/base";
 import { ageText } from "../integrity/status.ts";
 import { type Agent, askStandby } from "./agent.ts";
 import { standbyUrlOf } from "./settings.ts";

@@ -1,6 +1,7 @@
 /** What `status` and the dashboard say about a system's backups. */
-import { formatBytes } from "@coracle/backup";
+
 import type { AgentStatus, SuccessionStatus } from "@coracle/backup/archive";
+import { formatBytes } from "@coracle/base";
 import { namespaceOf, type SystemDeployment } from "../deployment.ts";
 import { ageText } from "../integrity/status.ts";
 import { ignoring } from "../objects.ts";

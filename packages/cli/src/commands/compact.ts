@@ -1,6 +1,5 @@
 /** `coracle compact`: returns the free space in the members' data files to their disks. */
-import { formatBytes } from "@coracle/backup";
-import { messageOf } from "@coracle/base";
+import { formatBytes, messageOf } from "@coracle/base";
 import type { CompactionOutcome } from "@coracle/base/integrity";
 import { nameOf } from "@coracle/kube";
 import { compactMember } from "../compaction.ts";

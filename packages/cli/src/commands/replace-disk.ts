@@ -1,7 +1,8 @@
 /** `coracle replace-disk`: gives a member empty volumes, after checking that the others have all that it has. */
-import { type BackupContext, claimsOfPod, copiesOf, deleteClaims, type Loss, waitFor } from "@coracle/backup";
+import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
 import { writeErr } from "@coracle/base/terminal";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
+import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { backupContextOf, backupModuleOf, withLog } from "../backup-context.ts";
 import { scratchFolder } from "../backups/scratch.ts";

@@ -1,8 +1,8 @@
 /** Members that serve nobody give no backup. So their files are copied as they are, with `tar`, as `kubectl cp` does. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type BackupContext, copyOutput, formatBytes, readOutput } from "@coracle/backup";
-import { messageOf } from "@coracle/base";
+import { type BackupContext, copyOutput, readOutput } from "@coracle/backup";
+import { formatBytes, messageOf } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
 import { renameDurably, replaceFile, syncPath } from "@coracle/base/files";
 import { oneLine } from "@coracle/base/quote";

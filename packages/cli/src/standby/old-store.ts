@@ -5,8 +5,9 @@
  * ConfigMap, where an interrupted command finds it. The note counts only while there is no agent, which could open the
  * store again, and `up` starts none until the note is gone.
  */
-import { formatTime, waitFor } from "@coracle/backup";
+import { waitFor } from "@coracle/backup";
 import type { AgentStatus } from "@coracle/backup/archive";
+import { formatTime } from "@coracle/base";
 import { nameOf, resources } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { Role } from "kubernetes-types/rbac/v1.js";

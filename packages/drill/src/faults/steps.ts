@@ -1,7 +1,7 @@
 /** The steps of which the embedded cluster's faults with several parts are made. */
 import { setTimeout as delay } from "node:timers/promises";
-import { copiesOf } from "@coracle/backup";
 import { nameOf, resources } from "@coracle/kube";
+import { copiesOf } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError, isDrillError } from "../errors.ts";
 import { deleteClaims } from "../workloads.ts";

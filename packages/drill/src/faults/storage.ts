@@ -1,7 +1,7 @@
 /** Faults of the embedded cluster that change what is on a member's disk. Both kinds of drill use them. */
 import { setTimeout as delay } from "node:timers/promises";
-import { copiesOf, membersLike } from "@coracle/backup";
 import { mainContainerName, nameOf } from "@coracle/kube";
+import { copiesOf, membersLike } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { ScenarioContext } from "../context.ts";
 import { type CopiesContext, requireCopies } from "../storage/copies.ts";

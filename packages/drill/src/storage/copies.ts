@@ -1,7 +1,8 @@
 /** Keeps faults that destroy data away from its last copy. */
 
-import { copiesOf, type Loss } from "@coracle/backup";
+import type { Loss } from "@coracle/backup";
 import { isPodReady, nameOf } from "@coracle/kube";
+import { copiesOf } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { DrillError } from "../errors.ts";
 import type { DataWatch } from "./data-watch.ts";

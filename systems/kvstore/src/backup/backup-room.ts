@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { formatBytes } from "@coracle/backup";
+import { formatBytes } from "@coracle/base";
 import { freeBytesOn } from "@coracle/base/disk";
 import type { Target } from "../client/client.ts";
 import { readStatus } from "../client/status.ts";

@@ -1,5 +1,5 @@
 /** Checks that each member has room for the new keys beside the present ones, before any is sent. */
-import { formatBytes } from "@coracle/backup";
+import { formatBytes } from "@coracle/base";
 import type { Client, Target } from "../client/client.ts";
 import { type MemberStatus, readStatus } from "../client/status.ts";
 import { jsonIn } from "../find-shards.ts";

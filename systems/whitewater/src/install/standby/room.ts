@@ -1,5 +1,6 @@
 /** Decides whether a standby's copy fits a member, so that it stops with a reason before memory or disk run out. Pure. */
-import { BackupError, formatBytes } from "@coracle/backup";
+import { BackupError } from "@coracle/backup";
+import { formatBytes } from "@coracle/base";
 import { type MemoryLimits, shareOf } from "../../kv/memory.ts";
 import { contentSizeOf, encodedBytes } from "../../kv/restore-room.ts";
 import { type Footprint, VERSION_BYTES } from "../../store/footprint.ts";

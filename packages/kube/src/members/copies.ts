@@ -1,7 +1,8 @@
 /** Finds the pods that have the same data as another. */
-import { mainContainer, nameOf } from "@coracle/kube";
-import { shardOfPod } from "@coracle/kube/shards";
+
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { mainContainer, nameOf } from "../index.ts";
+import { shardOfPod } from "../shards/report.ts";
 
 /** The pods that run the same server, including `pod`. They may belong to several workloads, as validators do. */
 export const membersLike = (pod: Pod, pods: readonly Pod[]): Pod[] =>

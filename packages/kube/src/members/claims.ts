@@ -1,6 +1,7 @@
 /** Replaces the PersistentVolumeClaims of a StatefulSet's pod by empty ones. */
-import { ifFound, type KubeClient, resources } from "@coracle/kube";
+
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { ifFound, type KubeClient, resources } from "../index.ts";
 
 interface ClaimsContext {
   readonly kube: KubeClient;

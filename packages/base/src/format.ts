@@ -1,0 +1,10 @@
+/** Formats quantities for people. */
+
+/** ISO 8601 in UTC, as `--to-time` takes it. */
+export const formatTime = (timeMs: number): string => new Date(timeMs).toISOString();
+
+/** In binary units up to TiB, such as `512 B` or `1.5 MiB`. */
+export function formatBytes(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return power === 0 ? `${bytes} B` : `${(bytes / 1024 ** power).toFixed(1)} ${"KMGT"[power - 1]}iB`;
+}
