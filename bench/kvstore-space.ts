@@ -9,10 +9,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { encodeEntry, type Operation } from "../systems/kvstore/dist/store/entry.js";
-import { operation } from "../systems/kvstore/dist/store/operations.js";
+import { operation } from "../systems/kvstore/dist/store/apply/operations.js";
+import { encodeEntry, type Operation } from "../systems/kvstore/dist/store/encoding/entry.js";
+import { storedValue } from "../systems/kvstore/dist/store/encoding/value.js";
 import { openStore, type Store } from "../systems/kvstore/dist/store/store.js";
-import { storedValue } from "../systems/kvstore/dist/store/value.js";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, fixed, mib, type Row, table } from "./harness/report.ts";
 

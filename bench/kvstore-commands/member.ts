@@ -2,6 +2,7 @@
  * A standalone kvstore that writes its changes to the data file whenever its parent asks. Left to itself it would do so
  * half a second later, during another workload. Its arguments are a built checkout, and the flags of `kvstore server`.
  */
+import { existsSync } from "node:fs";
 import { createLogger, loadConfig } from "@coracle/pod";
 
 const [checkout, ...argv] = process.argv.slice(2);
@@ -13,8 +14,11 @@ const { createLocalElection }: typeof import("../../systems/kvstore/dist/node/lo
   `${dist}/node/local-election.js`
 );
 
-const { encodeEntry } = await import(`${dist}/store/entry.js`);
-const { operation } = await import(`${dist}/store/operations.js`);
+/** The checkout may be of 0.3.0, whose store has no such folders. */
+const fromStore = (folder: string, file: string) =>
+  import(existsSync(`${dist}/store/${folder}`) ? `${dist}/store/${folder}/${file}` : `${dist}/store/${file}`);
+const { encodeEntry } = await fromStore("encoding", "entry.js");
+const { operation } = await fromStore("apply", "operations.js");
 
 const election = createLocalElection("standalone");
 const replica = await startReplica({

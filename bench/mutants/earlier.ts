@@ -191,7 +191,7 @@ export const EARLIER_MUTANTS: readonly Mutant[] = [
     effect: "a deleted key comes back with an old value",
     changes: [
       {
-        file: "src/store/row-cache.ts",
+        file: "src/store/lmdb/row-cache.ts",
         from: "rows.forEachRow((key, stored, hash) => this.#add(key, stored, hash));",
         to: `rows.forEachRow((key, stored, hash) => {
             const removesCachedRow = !stored && this.get(key, undefined, hash) !== undefined;

@@ -196,7 +196,7 @@ export const MUTANTS: readonly Mutant[] = [
     effect: "a counter with a TTL never expires",
     changes: [
       {
-        file: "src/store/operations.ts",
+        file: "src/store/apply/operations.ts",
         from: "storedValue(value, old && expiryIn(old))",
         to: "storedValue(value, mutated(old && expiryIn(old), undefined))",
       },

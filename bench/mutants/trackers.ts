@@ -231,7 +231,7 @@ export const TRACKER_MUTANTS: readonly Mutant[] = [
     effect: "EXEC commits a transaction that should fail",
     changes: [
       {
-        file: "src/store/watch-guards.ts",
+        file: "src/store/apply/watch-guards.ts",
         from: "return digestAt(space, key, stored).equals(digest);",
         to: `const isSame = digestAt(space, key, stored).equals(digest);
           return mutated(isSame, isSame || stored === undefined);`,

@@ -140,7 +140,7 @@ export const UNSEEN_MUTANTS: readonly Mutant[] = [
     effect: "after a restart or a snapshot, increments and pushes are made twice",
     changes: [
       {
-        file: "src/store/write-behind.ts",
+        file: "src/store/writer/write-behind.ts",
         from: "{ sequence: ++this.#appliedSequence, ...state }",
         to: `{
             sequence: ++this.#appliedSequence,
@@ -159,7 +159,7 @@ export const UNSEEN_MUTANTS: readonly Mutant[] = [
     effect: "a lock or session that was extended ends at its old time",
     changes: [
       {
-        file: "src/store/operations.ts",
+        file: "src/store/apply/operations.ts",
         from: 'shouldSet && flags.includes("K")',
         to: `shouldSet &&
           (flags.includes("K") || (flags.includes("X") && mutated(false, expiryIn(old) !== expiryIn(arg(args, 1)))))`,

@@ -1,9 +1,9 @@
 /** Users' rights apply to every command, wherever it comes from. */
 import { until } from "@coracle/testing";
 import { expect, it, vi } from "vitest";
-import { decodeEntry, encodeEntry } from "../src/store/entry.ts";
+import { OPERATIONS, operationOn } from "../src/store/apply/operations.ts";
+import { decodeEntry, encodeEntry } from "../src/store/encoding/entry.ts";
 import { metadataArguments } from "../src/store/metadata.ts";
-import { OPERATIONS, operationOn } from "../src/store/operations.ts";
 import { METADATA_VERSION } from "../src/store/versions.ts";
 import { send } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";

@@ -1,7 +1,7 @@
 /** Commands that take far longer than their estimate and their steps say must not hold the serving thread. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { cpuTime } from "../src/cpu-time.ts";
-import { LayeredKeyspace } from "../src/store/layered-keyspace.ts";
+import { LayeredKeyspace } from "../src/store/keyspaces/layered-keyspace.ts";
 import { send, type Words } from "./support/conversation.ts";
 import { redisClient, sharedSolo } from "./support/fixtures.ts";
 

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { EventFinder, isWrite } from "../src/archive/events.ts";
 import { PROBE_KEY } from "../src/server/restore-gate.ts";
-import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
-import { restoreOperation } from "../src/store/staged-restore.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { restoreOperation } from "../src/store/apply/staged-restore.ts";
+import { encodeEntry, inDatabase, type Operation } from "../src/store/encoding/entry.ts";
 
 const entryAt = (second: number, ...operations: Operation[]) => {
   const timeMs = second * 1000;

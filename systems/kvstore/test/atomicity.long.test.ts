@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { ReplyError } from "../src/reply.ts";
 import { SLOTS } from "../src/shards/slot.ts";
-import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
-import { transactionOf } from "../src/store/operations.ts";
+import { transactionOf } from "../src/store/apply/operations.ts";
+import { encodeEntry, inDatabase, type Operation } from "../src/store/encoding/entry.ts";
 import type { Words } from "./support/conversation.ts";
 import { many } from "./support/every-type.ts";
 import { failAtEachStep, join, outcomeOf, scratchOf, slots, WORKLOADS } from "./support/fail-each-step.ts";

@@ -1,7 +1,7 @@
 /** Three members get past a log entry that none can apply, and past one with a wrong time. */
 import { expect, it, vi } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { Group, type Member } from "./support/group.ts";
 

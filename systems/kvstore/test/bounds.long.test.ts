@@ -7,7 +7,7 @@ import { COMMANDS as SENTINEL_COMMANDS } from "../src/sentinel/commands.ts";
 import { subcommands as sentinelSubcommands } from "../src/sentinel/subcommands.ts";
 import { COMMANDS } from "../src/server/commands/commands.ts";
 import type { Shards } from "../src/shards/types.ts";
-import { LmdbTable } from "../src/store/lmdb-table.ts";
+import { LmdbTable } from "../src/store/lmdb/lmdb-table.ts";
 import * as calls from "./support/bounded-calls.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { type SoloServer, startSolo } from "./support/solo-server.ts";

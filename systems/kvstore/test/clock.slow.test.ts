@@ -1,8 +1,8 @@
 /** After a clock that was ahead, the log's time is ahead of the primary's until it is set back. */
 import { expect, it } from "vitest";
 import { SLOTS } from "../src/shards/slot.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { many } from "./support/every-type.ts";
 import { redisClient } from "./support/fixtures.ts";

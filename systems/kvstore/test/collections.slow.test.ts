@@ -6,14 +6,14 @@ import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import type { Reply } from "../src/reply.ts";
+import { operation } from "../src/store/apply/operations.ts";
 import { openHash } from "../src/store/collections/fields/hash.ts";
 import { MEMBERS, readMembers } from "../src/store/collections/members.ts";
 import { CollectionParts } from "../src/store/collections/parts.ts";
-import { encodeEntry, type Operation } from "../src/store/entry.ts";
-import { openLmdb } from "../src/store/lmdb-file.ts";
-import { operation } from "../src/store/operations.ts";
+import { encodeEntry, type Operation } from "../src/store/encoding/entry.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
+import { openLmdb } from "../src/store/lmdb/lmdb-file.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { storedValue } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 const START = 1_700_000_000_000;

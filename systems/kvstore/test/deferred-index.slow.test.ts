@@ -2,13 +2,13 @@ import { buffer } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { unpaced } from "@coracle/base/integrity";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { operation } from "../src/store/apply/operations.ts";
+import { restoreOperation } from "../src/store/apply/staged-restore.ts";
 import type { IndexLimits } from "../src/store/deferred-index/catch-up.ts";
-import { encodeEntry, encodeOperation, type Operation } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { encodeEntry, encodeOperation, type Operation } from "../src/store/encoding/entry.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
 import { PAGES_FORMAT } from "../src/store/page-copy/pieces.ts";
-import { restoreOperation } from "../src/store/staged-restore.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { storedValue } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 

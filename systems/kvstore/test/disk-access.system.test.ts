@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { readAhead } from "@coracle/base/lmdb";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { type LmdbFile, openLmdb } from "../src/store/lmdb-file.ts";
-import { meanRowBytesOf } from "../src/store/pages.ts";
-import { ReadAhead } from "../src/store/read-ahead.ts";
+import { type LmdbFile, openLmdb } from "../src/store/lmdb/lmdb-file.ts";
+import { meanRowBytesOf } from "../src/store/lmdb/pages.ts";
+import { ReadAhead } from "../src/store/lmdb/read-ahead.ts";
 
 const dir = tempDir(beforeEach, afterEach);
 const keyOf = (number: number) => Buffer.from(`key:${1000 + number}`);

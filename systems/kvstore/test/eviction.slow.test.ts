@@ -9,7 +9,7 @@ import { NO_EVICTION } from "../src/server/eviction/settings.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { applyChange, type ShardRecord } from "../src/shards/record.ts";
 import { slotOf } from "../src/shards/slot.ts";
-import { ROW_BYTES, SizeCounter } from "../src/store/size-counter.ts";
+import { ROW_BYTES, SizeCounter } from "../src/store/memtable/size-counter.ts";
 import type { Store } from "../src/store/store.ts";
 import { send, type Words, wordsOf } from "./support/conversation.ts";
 import { Group } from "./support/group.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ExpiryHeap, type HeapEntry } from "../src/store/expiry-heap.ts";
+import { ExpiryHeap, type HeapEntry } from "../src/store/memtable/expiry-heap.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 
 /** A heap over a plain map. The map decides which entries are current. */

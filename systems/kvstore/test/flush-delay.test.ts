@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { mayPostpone } from "../src/store/flush-delay.ts";
+import { mayPostpone } from "../src/store/writer/flush-delay.ts";
 
 it.each([
   ["few changes", 20, 100, 10_000, 0.05],

@@ -3,12 +3,12 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { diskFull } from "../src/store/disk-errors.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { LmdbWriter } from "../src/store/lmdb-writer.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
+import { diskFull } from "../src/store/lmdb/disk-errors.ts";
 import { openStore } from "../src/store/store.ts";
-import { storedValue } from "../src/store/value.ts";
+import { LmdbWriter } from "../src/store/writer/lmdb-writer.ts";
 
 const value = storedValue(Buffer.from("1"));
 

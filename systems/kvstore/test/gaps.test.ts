@@ -1,11 +1,11 @@
 /** Walks that jump over tombstones, beside a plain set. */
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { hashOf } from "../src/store/key-hash.ts";
+import { hashOf } from "../src/store/encoding/key-hash.ts";
 import type { RangeQuery } from "../src/store/keyspace.ts";
-import { Layer, type LowerLayer } from "../src/store/layer.ts";
+import { Layer, type LowerLayer } from "../src/store/memtable/layer.ts";
+import { Overlay } from "../src/store/memtable/overlay.ts";
 import { metered, WorkMeter } from "../src/store/meter.ts";
-import { Overlay } from "../src/store/overlay.ts";
 
 const VALUE = Buffer.alloc(1);
 const keyOf = (n: number) => Buffer.of(n >> 8, n);

@@ -2,9 +2,9 @@ import { Random } from "@coracle/sim";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { GroupCommitDelay } from "../src/server/group-commit-delay.ts";
 import { Proposer } from "../src/server/proposer.ts";
-import { decodeEntry } from "../src/store/entry.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { decodeEntry } from "../src/store/encoding/entry.ts";
 import { NO_LIMITS } from "../src/store/meter.ts";
-import { operation } from "../src/store/operations.ts";
 
 /** The mean time until a write is answered, in commits. `thinkMs` says when a client writes again, if it does. */
 function meanLatency(commitMs: number, firstWrites: number[], thinkMs?: (client: number) => number): number {

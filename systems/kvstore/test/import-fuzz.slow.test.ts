@@ -14,7 +14,7 @@ import { expect, it } from "vitest";
 import { Client } from "../src/client/client.ts";
 import type { ImportCommand } from "../src/migration/import-client.ts";
 import { ReplyParser } from "../src/resp/replies.ts";
-import { MAX_TIME_MS } from "../src/store/value.ts";
+import { MAX_TIME_MS } from "../src/store/encoding/value.ts";
 import { beginImport, ID, plain } from "./support/importing.ts";
 import { propagatingCommands, SHORT_LIFE_MS } from "./support/propagating-commands.ts";
 import { conversation, type Words } from "./support/random-commands.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { installBackup } from "@coracle/backup/archive";
 import { eventually, until } from "@coracle/testing";
 import { expect, test } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { moment, startArchive } from "./support/archive.ts";
 import { callOn, ShardedStore } from "./support/shards.ts";
 

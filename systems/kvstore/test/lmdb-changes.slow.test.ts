@@ -1,12 +1,12 @@
 import { unpaced } from "@coracle/base/integrity";
 import { scrubLmdbFile } from "@coracle/base/lmdb";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { expiryIn, storedValue } from "../src/store/encoding/value.ts";
 import { RowChecks } from "../src/store/integrity/row-checks.ts";
-import { applyChanges } from "../src/store/lmdb-changes.ts";
-import { openLmdb } from "../src/store/lmdb-file.ts";
-import { renew, tablesOf } from "../src/store/lmdb-table.ts";
-import { Overlay } from "../src/store/overlay.ts";
-import { expiryIn, storedValue } from "../src/store/value.ts";
+import { openLmdb } from "../src/store/lmdb/lmdb-file.ts";
+import { renew, tablesOf } from "../src/store/lmdb/lmdb-table.ts";
+import { Overlay } from "../src/store/memtable/overlay.ts";
+import { applyChanges } from "../src/store/writer/lmdb-changes.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 

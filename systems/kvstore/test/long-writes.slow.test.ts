@@ -8,7 +8,7 @@ import { LongReads } from "../src/server/reads/long-reads.ts";
 import { LongScript } from "../src/server/scripts/long-script.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
-import { isLongEntry } from "../src/store/prepared.ts";
+import { isLongEntry } from "../src/store/apply/prepared.ts";
 import { send, type Words } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";
 import { Group } from "./support/group.ts";

@@ -2,9 +2,9 @@
 import { programIn, until } from "@coracle/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { ReplyError } from "../src/reply.ts";
+import { operation } from "../src/store/apply/operations.ts";
 import { splitHeadIn } from "../src/store/collections/strings.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { SHARDS_VERSION } from "../src/store/versions.ts";
 import { received, send } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";

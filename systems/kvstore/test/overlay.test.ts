@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { Overlay } from "../src/store/memtable/overlay.ts";
 import { LONG, metered, unlessLong, WorkMeter } from "../src/store/meter.ts";
-import { Overlay } from "../src/store/overlay.ts";
 
 const LIMITS = { maxBytes: 1 << 28, maxSteps: 4_000_000, longSteps: 100_000 };
 const VERY_MANY = 101_000;

@@ -2,8 +2,8 @@
 import { afterEach, beforeAll, expect, it, vi } from "vitest";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import { LongWrites } from "../src/server/writes/long-writes.ts";
-import { CostEstimate } from "../src/store/estimate.ts";
-import { operation } from "../src/store/operations.ts";
+import { CostEstimate } from "../src/store/apply/estimate.ts";
+import { operation } from "../src/store/apply/operations.ts";
 import { send, type Words } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";
 

@@ -4,7 +4,7 @@ import { KvStoreError } from "../src/errors.ts";
 import { parseInline } from "../src/resp/inline.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../src/resp/limits.ts";
 import { RequestParser } from "../src/resp/parser.ts";
-import { storedValue } from "../src/store/value.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
 import { resp } from "./support/raw.ts";
 
 const LIMITS = {

@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { Random } from "@coracle/sim";
 import { testSeed } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
+import { operation } from "../src/store/apply/operations.ts";
 import { isSystemRow } from "../src/store/collections/parts.ts";
 import { readStream } from "../src/store/collections/streams/stream.ts";
 import { TABLES } from "../src/store/databases/directory.ts";
-import { encodeEntry, inDatabase, type Operation } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { encodeEntry, inDatabase, type Operation } from "../src/store/encoding/entry.ts";
+import { isCollection, storedValue, valueIn } from "../src/store/encoding/value.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { isCollection, storedValue, valueIn } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 const USED = [0, 1, 15];

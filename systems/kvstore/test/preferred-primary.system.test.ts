@@ -10,7 +10,7 @@ import {
   nextPreferredStep,
   SETTLE_MS,
 } from "../src/node/preferred-rules.ts";
-import { createDiskGuard } from "../src/store/disk-guard.ts";
+import { createDiskGuard } from "../src/store/writer/disk-guard.ts";
 
 const state = { wanted: 1, honoured: "0", id: "kvstore-0", set: "kvstore", inSync: ["kvstore-0", "kvstore-1"] };
 

@@ -1,11 +1,11 @@
 /** What it costs to remove expired fields, counted in rows. */
 import { afterEach, expect, it, vi } from "vitest";
+import { operation } from "../src/store/apply/operations.ts";
 import { isSystemRow } from "../src/store/collections/parts.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { LmdbTable } from "../src/store/lmdb-table.ts";
-import { operation } from "../src/store/operations.ts";
-import { Overlay } from "../src/store/overlay.ts";
-import { RowLog } from "../src/store/row-log.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
+import { LmdbTable } from "../src/store/lmdb/lmdb-table.ts";
+import { Overlay } from "../src/store/memtable/overlay.ts";
+import { RowLog } from "../src/store/memtable/row-log.ts";
 import { send, type Words } from "./support/conversation.ts";
 import { sharedSolo } from "./support/fixtures.ts";
 

@@ -1,8 +1,8 @@
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { rebuild } from "../src/archive/rebuild.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 
 const [scratch, folder] = [tempDir(beforeEach, afterEach), tempDir(beforeEach, afterEach)];
 afterEach(() => void vi.restoreAllMocks());

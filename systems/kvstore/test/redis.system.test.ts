@@ -1,7 +1,7 @@
 /** The same commands to kvstore and to a real Redis must get the same answers, byte for byte. */
 import { Redis } from "ioredis";
 import { beforeAll, describe, expect, it } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { sharedRedis74, sharedSolo } from "./support/fixtures.ts";
 import { resp, talk } from "./support/raw.ts";
 import { redis74 } from "./support/redis-server.ts";

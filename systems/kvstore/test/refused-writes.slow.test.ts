@@ -1,9 +1,9 @@
 /** Commands that are refused after their first write, and the collections that earlier versions were left with. */
 import { expect, it } from "vitest";
 import { INCONSISTENT_COLLECTION } from "../src/errors.ts";
+import { orReplyError } from "../src/store/apply/operations.ts";
 import { decode, encode } from "../src/store/collections/head.ts";
 import { List } from "../src/store/collections/list.ts";
-import { orReplyError } from "../src/store/operations.ts";
 import { send, wordsOf } from "./support/conversation.ts";
 import { many } from "./support/every-type.ts";
 import { redisClient, soloPerTest } from "./support/fixtures.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { eventually } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { callOnce } from "../src/client/client.ts";
-import { openLmdb } from "../src/store/lmdb-file.ts";
-import { storedValue } from "../src/store/value.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
+import { openLmdb } from "../src/store/lmdb/lmdb-file.ts";
 import { flipInRow } from "./support/pages.ts";
 import { IDS, SupervisedGroup, targetOf } from "./support/supervised-group.ts";
 

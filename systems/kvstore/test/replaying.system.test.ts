@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { callOnce, formatReply } from "../src/client/client.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 it("a script on a new primary waits for the writes of earlier primaries", async () => {

@@ -3,7 +3,7 @@ import { RestoreProgress } from "../src/backup/restore-progress.ts";
 import { onceAvailable, UnchangedError } from "../src/backup/restore-wait.ts";
 import { KvStoreError, TlsError } from "../src/errors.ts";
 import { withRetries } from "../src/migration/shard-link.ts";
-import { IMPORTING } from "../src/store/import-steps.ts";
+import { IMPORTING } from "../src/store/apply/import-steps.ts";
 
 const reply = (message: string) => new KvStoreError("refused", message);
 

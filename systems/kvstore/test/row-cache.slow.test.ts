@@ -1,13 +1,13 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it, vi } from "vitest";
-import { hashOf } from "../src/store/key-hash.ts";
-import { openLmdb } from "../src/store/lmdb-file.ts";
-import { LmdbTable } from "../src/store/lmdb-table.ts";
-import { RowCache } from "../src/store/row-cache.ts";
-import { cacheBytesFor } from "../src/store/row-cache-size.ts";
-import { RowLog } from "../src/store/row-log.ts";
-import { newestRows, rowsAfter } from "../src/store/row-sort.ts";
-import { storedValue } from "../src/store/value.ts";
+import { hashOf } from "../src/store/encoding/key-hash.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
+import { openLmdb } from "../src/store/lmdb/lmdb-file.ts";
+import { LmdbTable } from "../src/store/lmdb/lmdb-table.ts";
+import { RowCache } from "../src/store/lmdb/row-cache.ts";
+import { cacheBytesFor } from "../src/store/lmdb/row-cache-size.ts";
+import { RowLog } from "../src/store/memtable/row-log.ts";
+import { newestRows, rowsAfter } from "../src/store/memtable/row-sort.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 const bytes = Buffer.from;

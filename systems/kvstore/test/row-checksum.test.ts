@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { expect, it } from "vitest";
-import { checksum, verifyChecksum, withChecksum } from "../src/store/row-checksum.ts";
+import { checksum, verifyChecksum, withChecksum } from "../src/store/encoding/row-checksum.ts";
 
 it("a row of any length is stored with zlib's CRC-32 of its key and value, as in earlier versions", () => {
   const bytes = Buffer.from(Array.from({ length: 300 }, (_, i) => i * 151));

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import type { RangeQuery, Row } from "../src/store/keyspace.ts";
-import { Overlay } from "../src/store/overlay.ts";
-import { ScanCache } from "../src/store/scan-cache.ts";
+import { ScanCache } from "../src/store/lmdb/scan-cache.ts";
+import { Overlay } from "../src/store/memtable/overlay.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 
 const keyOf = (group: number, ...rest: number[]): Buffer => Buffer.of(0, 0, 0, 0, 0, 1, group, ...rest);

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { answerRead, type ReadCommand } from "../src/server/command.ts";
 import { findCommand } from "../src/server/commands/commands.ts";
 import { ScanCursors } from "../src/server/cursors.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
 import type { ReadableKeyspace } from "../src/store/keyspace.ts";
-import { storedValue } from "../src/store/value.ts";
 
 const stored = storedValue(Buffer.from("v"));
 

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest
 import { backup } from "../src/backup/backup.ts";
 import { restore } from "../src/backup/restore.ts";
 import { StatusTable } from "../src/shards/status.ts";
-import { corrupt } from "../src/store/damage.ts";
+import { corrupt } from "../src/store/lmdb/damage.ts";
 import { isBookkeepingKey } from "../src/store/metadata.ts";
 import { SHARDS_VERSION } from "../src/store/versions.ts";
 import { send, wordsOf } from "./support/conversation.ts";

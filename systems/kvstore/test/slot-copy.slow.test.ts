@@ -6,16 +6,16 @@ import { Client } from "../src/client/client.ts";
 import { workLimitsOf } from "../src/server/work-limits.ts";
 import type { Move, RecordChange } from "../src/shards/record.ts";
 import { SLOTS, slotOf } from "../src/shards/slot.ts";
-import { uint48Bytes } from "../src/store/bytes.ts";
+import { operation } from "../src/store/apply/operations.ts";
 import { collectionIdIn } from "../src/store/collections/head.ts";
 import { collectionIdOf, firstCollectionFrom, isSystemRow } from "../src/store/collections/parts.ts";
-import { encodeEntry, type Operation } from "../src/store/entry.ts";
-import { LmdbTable } from "../src/store/lmdb-table.ts";
-import { operation } from "../src/store/operations.ts";
+import { uint48Bytes } from "../src/store/encoding/bytes.ts";
+import { encodeEntry, type Operation } from "../src/store/encoding/entry.ts";
+import { expiryIn } from "../src/store/encoding/value.ts";
+import { LmdbTable } from "../src/store/lmdb/lmdb-table.ts";
 import { SlotCopy } from "../src/store/slots/copy.ts";
 import { startSweep } from "../src/store/slots/sweep.ts";
 import { decodeSnapshot } from "../src/store/snapshot.ts";
-import { expiryIn } from "../src/store/value.ts";
 import { startSolo } from "./support/solo-server.ts";
 
 /** The upper half of the slots moves. */

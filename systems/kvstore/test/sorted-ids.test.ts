@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { upTo } from "../src/store/collections/bounds.ts";
-import { SortedIds } from "../src/store/sorted-ids.ts";
+import { SortedIds } from "../src/store/memtable/sorted-ids.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 
 it.each([0, 3000])("walks agree with a sorted array, from %i ids on, also while another walk is open", (count) => {

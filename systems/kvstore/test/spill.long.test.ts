@@ -4,12 +4,12 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { operation, transactionOf } from "../src/store/apply/operations.ts";
 import { digestOf } from "../src/store/digest.ts";
-import { encodeEntry, type Operation } from "../src/store/entry.ts";
-import { operation, transactionOf } from "../src/store/operations.ts";
+import { encodeEntry, type Operation } from "../src/store/encoding/entry.ts";
+import { valueIn } from "../src/store/encoding/value.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { valueIn } from "../src/store/value.ts";
-import { WriteBehind } from "../src/store/write-behind.ts";
+import { WriteBehind } from "../src/store/writer/write-behind.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 const SPILL_BYTES = 500_000;

@@ -6,11 +6,11 @@ import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { OK } from "../src/reply.ts";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
-import { restoreOperation } from "../src/store/staged-restore.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { restoreOperation } from "../src/store/apply/staged-restore.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
+import { storedValue, valueIn } from "../src/store/encoding/value.ts";
 import { openStore } from "../src/store/store.ts";
-import { storedValue, valueIn } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 

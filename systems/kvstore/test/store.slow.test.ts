@@ -2,12 +2,12 @@ import { readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
+import { operation, transactionOf } from "../src/store/apply/operations.ts";
 import { digestOf } from "../src/store/digest.ts";
-import { encodeEntry, encodeOperation, type Operation } from "../src/store/entry.ts";
+import { encodeEntry, encodeOperation, type Operation } from "../src/store/encoding/entry.ts";
+import { storedValue, valueIn } from "../src/store/encoding/value.ts";
 import { MAX_KEY_BYTES } from "../src/store/keyspace.ts";
-import { operation, transactionOf } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { storedValue, valueIn } from "../src/store/value.ts";
 import { tempDir } from "./support/fixtures.ts";
 
 let dir: string;

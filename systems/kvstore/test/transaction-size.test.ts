@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { maxTransactionChanges } from "../src/store/transaction-size.ts";
+import { maxTransactionChanges } from "../src/store/writer/transaction-size.ts";
 
 const MIB = 2 ** 20;
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { expect, it, onTestFinished } from "vitest";
-import { waitForMessage } from "../src/store/wait-for-message.ts";
+import { waitForMessage } from "../src/store/writer/wait-for-message.ts";
 
 /** Counts its first message late: only when the receiver already waits for the second. */
 const LATE_COUNTER = `

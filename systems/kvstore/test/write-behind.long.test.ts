@@ -8,13 +8,13 @@ import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@coracle/lease-log";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { diskFull } from "../src/store/disk-errors.ts";
-import { encodeEntry, type Operation } from "../src/store/entry.ts";
-import { LmdbWriter } from "../src/store/lmdb-writer.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry, type Operation } from "../src/store/encoding/entry.ts";
+import { storedValue, valueIn } from "../src/store/encoding/value.ts";
+import { diskFull } from "../src/store/lmdb/disk-errors.ts";
 import { metered, NO_LIMITS, WorkMeter } from "../src/store/meter.ts";
-import { operation } from "../src/store/operations.ts";
 import { openStore, type Store } from "../src/store/store.ts";
-import { storedValue, valueIn } from "../src/store/value.ts";
+import { LmdbWriter } from "../src/store/writer/lmdb-writer.ts";
 import { tempDir } from "./support/fixtures.ts";
 import { seededRandom } from "./support/seeded-random.ts";
 
@@ -325,8 +325,8 @@ async function valuesInCopy(name: string, copy: string) {
 it("process.exit waits for the LMDB write in progress, since exiting during it would deadlock", async () => {
   const from = (file: string): string => JSON.stringify(new URL(`../dist/store/${file}.js`, import.meta.url));
   const script = `
-    import { encodeEntry } from ${from("entry")};
-    import { operation } from ${from("operations")};
+    import { encodeEntry } from ${from("encoding/entry")};
+    import { operation } from ${from("apply/operations")};
     import { openStore } from ${from("store")};
     const store = await openStore({ dir: process.argv[1] });
     store.apply([{ epoch: 1, index: 1, command: encodeEntry(0, [operation("put", "key", Buffer.of(0))]) }]);

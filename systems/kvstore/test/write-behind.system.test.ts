@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
 import { openStore } from "../src/store/store.ts";
 import { tempDir } from "./support/fixtures.ts";
 

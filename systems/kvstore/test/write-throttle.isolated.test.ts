@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Proposer } from "../src/server/proposer.ts";
+import { operation } from "../src/store/apply/operations.ts";
 import { NO_LIMITS } from "../src/store/meter.ts";
-import { operation } from "../src/store/operations.ts";
 
 const COMMIT_MS = 5;
 

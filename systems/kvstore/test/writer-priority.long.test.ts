@@ -3,9 +3,9 @@ import { readdirSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 import { until } from "@coracle/testing";
 import { afterEach, expect, it, vi } from "vitest";
-import { encodeEntry } from "../src/store/entry.ts";
-import { operation } from "../src/store/operations.ts";
-import { storedValue } from "../src/store/value.ts";
+import { operation } from "../src/store/apply/operations.ts";
+import { encodeEntry } from "../src/store/encoding/entry.ts";
+import { storedValue } from "../src/store/encoding/value.ts";
 import { send } from "./support/conversation.ts";
 import { startSolo } from "./support/solo-server.ts";
 

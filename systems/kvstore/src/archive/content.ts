@@ -4,18 +4,18 @@ import type { Position } from "@coracle/lease-log";
 import { keysFilter } from "../backup/snapshot-keys.ts";
 import type { SnapshotRows } from "../rdb/content.ts";
 import { type SlotRanges, slotOf, slotTable } from "../shards/slot.ts";
-import { uint48At } from "../store/bytes.ts";
 import { collectionIdAt } from "../store/collections/head.ts";
 import { MAIN_DB } from "../store/databases/directory.ts";
 import { DB_PREFIX_BYTES, physicalDbOf } from "../store/databases/physical-db-rows.ts";
+import { uint48At } from "../store/encoding/bytes.ts";
+import { firstExpiryAt, isExpired } from "../store/encoding/value.ts";
 import { keyOfRow } from "../store/integrity/row-checks.ts";
 import { RowHash } from "../store/integrity/row-hash.ts";
 import type { Row } from "../store/keyspace.ts";
+import { partsOf, TABLE_NAMES } from "../store/lmdb/table-names.ts";
 import { isMetadataKey } from "../store/metadata.ts";
 import { CopyScrub, type CopyVisitor } from "../store/page-copy/copy-scrub.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
-import { partsOf, TABLE_NAMES } from "../store/table-names.ts";
-import { firstExpiryAt, isExpired } from "../store/value.ts";
 
 /** A base backup has one file: a page copy, or a snapshot of rows if a member or the agent was older than 0.4.0. */
 export const PAGES_FILE = "data.kvpages";

@@ -2,9 +2,9 @@
 import type { LogEntry, LogEvent } from "@coracle/backup/archive";
 import { KvStoreError } from "../errors.ts";
 import { PROBE_KEY } from "../server/restore-gate.ts";
-import { type DecodedOperation, decodeEntry, decodeOperation, hasOperation } from "../store/entry.ts";
-import { OPERATIONS } from "../store/operations.ts";
-import { RESTORE_OPERATIONS } from "../store/staged-restore.ts";
+import { OPERATIONS } from "../store/apply/operations.ts";
+import { RESTORE_OPERATIONS } from "../store/apply/staged-restore.ts";
+import { type DecodedOperation, decodeEntry, decodeOperation, hasOperation } from "../store/encoding/entry.ts";
 
 const { clear, edit, reap, remove, rewind, slots, swap, take, transaction } = OPERATIONS;
 const { add, addParts, begin, drop, extend, extendPart, finish, perform, resume, suspend } = RESTORE_OPERATIONS;

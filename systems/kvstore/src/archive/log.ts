@@ -3,7 +3,7 @@ import { BackupError, DivergedError } from "@coracle/backup";
 import type { LogEntry, Position } from "@coracle/backup/archive";
 import type { Client } from "../client/client.ts";
 import { MAX_BATCH_BYTES, unpackEntries } from "../server/commands/archive.ts";
-import { timeOfEntry } from "../store/entry.ts";
+import { timeOfEntry } from "../store/encoding/entry.ts";
 
 /** Members' clocks count as agreeing if they differ by no more. */
 export const CLOCK_TOLERANCE_MS = 1000;
@@ -40,7 +40,7 @@ function pageAfter(after: Position, read: Awaited<ReturnType<typeof fetchEntries
   let timeMs = times.find((time) => time !== undefined) ?? completeAtMs ?? 0;
   const entries = read.entries.map(({ epoch, index, command }, i) => {
     timeMs = times[i] ?? timeMs;
-    // After a clock was far ahead, entries keep its time until the store's is set back (store/clock.ts).
+    // After a clock was far ahead, entries keep its time until the store's is set back (store/apply/clock.ts).
     return { epoch, index, data: command, timeMs: timeMs > read.nowMs + CLOCK_TOLERANCE_MS ? read.nowMs : timeMs };
   });
   return { entries, completeAtMs };

@@ -10,11 +10,11 @@ import { mergeCopies, type ShardCopy, summarizeSnapshot } from "../backup/shards
 import { keysIn } from "../backup/snapshot-keys.ts";
 import { countSlots, SLOTS, type SlotRanges, slotOf, slotTable, without } from "../shards/slot.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
+import { isExpired } from "../store/encoding/value.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
-import { usedBytesOf } from "../store/pages.ts";
+import { usedBytesOf } from "../store/lmdb/pages.ts";
 import { encodeInPieces } from "../store/snapshot.ts";
 import type { Store } from "../store/store.ts";
-import { isExpired } from "../store/value.ts";
 import { describeKeys } from "./content.ts";
 import { asStep, type SizedChunks } from "./progress.ts";
 import { applyEntry, replay, withScratchStore } from "./replay.ts";

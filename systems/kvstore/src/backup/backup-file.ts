@@ -9,9 +9,9 @@ import { elementsInFile } from "../rdb/files.ts";
 import { type OnBytes, readCounting } from "../read-counting.ts";
 import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
 import { livePartsFilter } from "../store/collections/live-parts.ts";
+import { isCollection } from "../store/encoding/value.ts";
 import type { Row } from "../store/keyspace.ts";
 import { decodeSnapshot } from "../store/snapshot.ts";
-import { isCollection } from "../store/value.ts";
 import { keysIn } from "./snapshot-keys.ts";
 
 const SUFFIX = ".kvbackup";

@@ -4,8 +4,8 @@
  */
 import { wordOf } from "../buffers.ts";
 import { bytesOf } from "../rdb/commands.ts";
-import { ROW_BYTES, rowBytes } from "../store/size-counter.ts";
-import { firstExpiryIn } from "../store/value.ts";
+import { firstExpiryIn } from "../store/encoding/value.ts";
+import { ROW_BYTES, rowBytes } from "../store/memtable/size-counter.ts";
 import type { Batch, BuildCommand } from "./content.ts";
 
 export interface ContentSize {

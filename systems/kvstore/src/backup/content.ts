@@ -1,8 +1,9 @@
 /** What a restore sends, and the subcommands of REPLACEMENT that carry it. */
+
+import { isCollection } from "../store/encoding/value.ts";
 import { SPLIT_STRINGS_KEY } from "../store/format-mark.ts";
 import type { Row } from "../store/keyspace.ts";
 import { RowSums } from "../store/row-sums.ts";
-import { isCollection } from "../store/value.ts";
 import type { BackupRows } from "./backup-file.ts";
 import type { SendPart, Sent } from "./upload.ts";
 

@@ -3,7 +3,7 @@ import { formatBytes } from "@coracle/base";
 import type { Client, Target } from "../client/client.ts";
 import { type MemberStatus, readStatus } from "../client/status.ts";
 import { jsonIn } from "../find-shards.ts";
-import { shortfallOf } from "../store/disk-guard.ts";
+import { shortfallOf } from "../store/writer/disk-guard.ts";
 
 export interface RoomFindings {
   readonly risks: readonly string[];

@@ -4,7 +4,7 @@ import { quoted } from "@coracle/base/quote";
 import { type OnBytes, readCounting } from "../read-counting.ts";
 import { collectionIdIn } from "../store/collections/head.ts";
 import { collectionIdOf, isSystemRow } from "../store/collections/parts.ts";
-import { isExpired } from "../store/value.ts";
+import { isExpired } from "../store/encoding/value.ts";
 import { type BackupRows, backupContent, type CheckedBackup, newestWithKeys } from "./backup-file.ts";
 import { type Batch, buildCommand } from "./content.ts";
 import type { OwnsKey } from "./restore-shards.ts";

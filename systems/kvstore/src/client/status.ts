@@ -1,6 +1,6 @@
 /** Asks a server for its role, and how far its log has come. */
 import type { LogStatus } from "@coracle/lease-log";
-import type { DiskRoom } from "../store/disk-guard.ts";
+import type { DiskRoom } from "../store/writer/disk-guard.ts";
 import { callOnce, formatReply, type Target } from "./client.ts";
 
 /**

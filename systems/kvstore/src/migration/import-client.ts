@@ -14,8 +14,8 @@ import { unlessRefused } from "../redis/queries.ts";
 import { type Reply, ReplyError } from "../reply.ts";
 import { type ImportCommand, type ImportStatus, packCommands } from "../server/import/protocol.ts";
 import { countSlots, SLOTS, type SlotRanges } from "../shards/slot.ts";
-import type { ImportRecord, Stamped } from "../store/import-record.ts";
-import type { ImportRefusal } from "../store/import-steps.ts";
+import type { ImportRefusal } from "../store/apply/import-steps.ts";
+import type { ImportRecord, Stamped } from "../store/keyspaces/import-record.ts";
 import { isTransientReply, type RetryOptions, ShardLink, withRetries } from "./shard-link.ts";
 
 export type { ImportCommand, ImportRecord, ImportRefusal, ImportStatus, RetryOptions, Stamped };

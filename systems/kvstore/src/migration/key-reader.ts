@@ -5,7 +5,7 @@ import type { Words } from "../rdb/commands.ts";
 import { addressOf, infoIn, openRedis, type RedisAddress, refusedBy } from "../redis/connection.ts";
 import { itemsOf, type Reply, ReplyError } from "../reply.ts";
 import { slotOf } from "../shards/slot.ts";
-import { MAX_TIME_MS } from "../store/value.ts";
+import { MAX_TIME_MS } from "../store/encoding/value.ts";
 import { databaseOf, type KeyId, keyOf, runsOf } from "./key-id.ts";
 import type { SourcePoint } from "./progress.ts";
 import { isForbidden, isPrimary, PROBE_KEY, timeMsIn } from "./source-info.ts";

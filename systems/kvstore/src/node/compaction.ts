@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { COMPACTION_PATH, type CompactionOutcome, type CompactionReport } from "@coracle/base/integrity";
 import type { HealthServer, Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
-import type { CompactOptions } from "../store/compaction.ts";
+import type { CompactOptions } from "../store/writer/compaction.ts";
 import type { Replica } from "./running-replica.ts";
 
 export function serveCompaction(

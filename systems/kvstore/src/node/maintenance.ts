@@ -5,11 +5,11 @@ import { successors } from "@coracle/lease-log";
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { runWithin } from "../shared-timers.ts";
-import { unlessDamaged } from "../store/damage.ts";
-import type { DiskGuard } from "../store/disk-guard.ts";
-import { encodeEntry } from "../store/entry.ts";
-import { operation } from "../store/operations.ts";
+import { operation } from "../store/apply/operations.ts";
+import { encodeEntry } from "../store/encoding/entry.ts";
+import { unlessDamaged } from "../store/lmdb/damage.ts";
 import type { Store } from "../store/store.ts";
+import type { DiskGuard } from "../store/writer/disk-guard.ts";
 
 const REAP_MS = 250;
 /** The interval between expiry runs while no key has a TTL, or another member is the primary. */

@@ -8,10 +8,10 @@ import { type HealthServer, type IntegrityMonitor, logSink, monitorIntegrity, pr
 import { KvStoreError } from "../errors.ts";
 import { workLimitsOf } from "../server/work-limits.ts";
 import { LongWrites } from "../server/writes/long-writes.ts";
-import { createDiskGuard, type DiskGuard } from "../store/disk-guard.ts";
-import type { Query } from "../store/operations.ts";
+import type { Query } from "../store/apply/operations.ts";
 import { openStore, type Store } from "../store/store.ts";
 import { COMMANDS_VERSION } from "../store/versions.ts";
+import { createDiskGuard, type DiskGuard } from "../store/writer/disk-guard.ts";
 import { maxCommandBytesOf, NO_PEERS, type ReplicaOptions } from "./replica-options.ts";
 import { mibToBytes } from "./settings.ts";
 

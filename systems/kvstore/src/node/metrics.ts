@@ -6,7 +6,7 @@ import { Counter, Gauge, Histogram } from "prom-client";
 import { writesBlocked } from "../server/backend.ts";
 import { restoreShortfallOf } from "../server/restore-room.ts";
 import { aheadMs } from "../server/rewind.ts";
-import { isCompactionWorthwhile, usedBytesOf } from "../store/pages.ts";
+import { isCompactionWorthwhile, usedBytesOf } from "../store/lmdb/pages.ts";
 import type { Replica } from "./running-replica.ts";
 
 type Registry = HealthServer["metrics"];

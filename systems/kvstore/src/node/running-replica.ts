@@ -4,8 +4,8 @@ import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { KvServer } from "../server/server.ts";
 import type { TlsTerminator } from "../server/tls-terminator.ts";
 import type { Shards } from "../shards/types.ts";
-import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
+import type { DiskGuard } from "../store/writer/disk-guard.ts";
 
 export interface Replica {
   readonly guard: DataGuard;

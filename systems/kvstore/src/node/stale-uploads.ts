@@ -1,10 +1,13 @@
-/** Drops the upload of an interrupted restore (store/staged-restore.ts) if nobody resumes it, or if it is in the way. */
+/**
+ * Drops the upload of an interrupted restore (store/apply/staged-restore.ts) if nobody resumes it, or if it is in the
+ * way.
+ */
 import type { Logger } from "@coracle/pod";
 import { messageOf } from "../errors.ts";
 import { type Backend, isPrimary } from "../server/backend.ts";
 import { runEvery } from "../shared-timers.ts";
-import { encodeEntry } from "../store/entry.ts";
-import { restoreOperation } from "../store/staged-restore.ts";
+import { restoreOperation } from "../store/apply/staged-restore.ts";
+import { encodeEntry } from "../store/encoding/entry.ts";
 import { RESUMABLE_RESTORE_VERSION } from "../store/versions.ts";
 
 const CHECK_MS = 1000;

@@ -11,11 +11,11 @@ import { readSortedSet, scoredIn } from "../store/collections/sorted.ts";
 import { GroupsReader } from "../store/collections/streams/groups.ts";
 import { readStream, type StreamReader } from "../store/collections/streams/stream.ts";
 import { stringIn } from "../store/collections/strings.ts";
+import { expiryIn } from "../store/encoding/value.ts";
 import type { ReadableKeyspace, ReadablePartsTable, Row } from "../store/keyspace.ts";
 import { libraryIn } from "../store/metadata.ts";
 import { exemptFromMemoryLimit } from "../store/meter.ts";
 import type { SnapshotHeader } from "../store/snapshot.ts";
-import { expiryIn } from "../store/value.ts";
 import { Spool } from "./spool.ts";
 import type { RdbKey, RdbLibrary, RdbValue } from "./types.ts";
 

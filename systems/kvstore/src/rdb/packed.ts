@@ -1,8 +1,8 @@
 /** Reads the items of Redis' packed collections: listpacks, the older ziplists and zipmaps, and sets of integers. */
 
 import { copyInto, fromLatin1 } from "../buffers.ts";
+import { Views } from "../store/encoding/views.ts";
 import { chargeMemory, OBJECT_BYTES } from "../store/meter.ts";
-import { Views } from "../store/views.ts";
 import { damaged } from "./format.ts";
 
 const unreadable = (): Error => damaged("a packed collection that can't be read");

@@ -4,8 +4,8 @@
  */
 
 import { allocate, concat } from "../buffers.ts";
+import { Views } from "../store/encoding/views.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES, withTemporaryMemory } from "../store/meter.ts";
-import { Views } from "../store/views.ts";
 import { Crc64 } from "./crc64.ts";
 import { badDump, type Dialect, dialectOf, isLaterVersion, OPCODE } from "./format.ts";
 import { NO_EVICTION, type Parser, readKeyMetadata, unsupported } from "./primitives.ts";

@@ -4,9 +4,10 @@
  * A parser is a generator. `yield n` asks for n bytes and evaluates to them (reader.ts supplies them); `yield element`
  * emits a result. So it is written as if all data were there, but holds only one element in memory.
  */
+
+import { MAX_VALUE_BYTES } from "../store/apply/operations.ts";
+import { MAX_TIME_MS } from "../store/encoding/value.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../store/meter.ts";
-import { MAX_VALUE_BYTES } from "../store/operations.ts";
-import { MAX_TIME_MS } from "../store/value.ts";
 import { damaged } from "./format.ts";
 import { decompress } from "./lzf.ts";
 import type { RdbElement, Unsupported } from "./types.ts";

@@ -2,7 +2,7 @@
 
 import { EMPTY } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
-import { Views } from "../store/views.ts";
+import { Views } from "../store/encoding/views.ts";
 import { Crc64 } from "./crc64.ts";
 import {
   AOF_ADVICE,

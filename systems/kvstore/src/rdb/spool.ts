@@ -6,10 +6,10 @@
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { allocate } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
-import { type Span, spanOf } from "../store/bytes.ts";
 import { decodeRun, encodeRun, firstIndex } from "../store/collections/runs.ts";
+import { type Span, spanOf } from "../store/encoding/bytes.ts";
+import { valueIn } from "../store/encoding/value.ts";
 import type { RangeQuery, ReadablePartsTable, Row } from "../store/keyspace.ts";
-import { valueIn } from "../store/value.ts";
 
 const BLOCK_BYTES = 16 * 1024;
 /** The maximum size of the blocks in memory. As objects, short rows take many times their bytes. */

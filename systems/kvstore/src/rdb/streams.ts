@@ -3,7 +3,7 @@ import { compareSpan, firstIndex } from "../store/collections/runs.ts";
 import { ID_BYTES, type Id, idIn, idOf, msOf, sequenceOf } from "../store/collections/streams/ids.ts";
 import { countAt } from "../store/collections/streams/progress.ts";
 import type { StreamEntry } from "../store/collections/streams/stream.ts";
-import { parseInteger } from "../store/numbers.ts";
+import { parseInteger } from "../store/encoding/numbers.ts";
 import { damaged } from "./format.ts";
 import { listpackItems } from "./packed.ts";
 import {

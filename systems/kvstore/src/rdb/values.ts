@@ -1,5 +1,5 @@
 /** Parses the values in an RDB dump, by their type byte. */
-import { MAX_TIME_MS } from "../store/value.ts";
+import { MAX_TIME_MS } from "../store/encoding/value.ts";
 import { badDump, type Dialect, damaged } from "./format.ts";
 import { intsetItems, listpackItems, ziplistItems, zipmapItems } from "./packed.ts";
 import {

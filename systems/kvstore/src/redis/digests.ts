@@ -9,10 +9,10 @@ import { formatReply } from "../client/client.ts";
 import type { Words } from "../rdb/commands.ts";
 import { itemsOf, type Reply, ReplyDouble, replyBytes } from "../reply.ts";
 import { MAX_FIELD_TIME_MS } from "../store/collections/fields/edits.ts";
+import { MAX_TIME_MS } from "../store/encoding/value.ts";
 import { DENSE_BYTES, HEADER_BYTES } from "../store/hyperloglog/dense.ts";
 import { denseCopyOf } from "../store/hyperloglog/sketch.ts";
 import { toSparse, withRegister } from "../store/hyperloglog/sparse.ts";
-import { MAX_TIME_MS } from "../store/value.ts";
 import { Checksum, framed, MAX_UNHASHED_LENGTH, UnorderedChecksum } from "./checksum.ts";
 import { pairsIn } from "./queries.ts";
 

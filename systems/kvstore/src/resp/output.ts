@@ -1,6 +1,6 @@
 /** Collects output for a socket. Short pieces are copied together into pages; long ones are passed on uncopied. */
 import { copyInto, MIN_TRANSIENT_BYTES, releaseTransient } from "../buffers.ts";
-import { Views } from "../store/views.ts";
+import { Views } from "../store/encoding/views.ts";
 
 const CR = 13;
 const LF = 10;

@@ -10,7 +10,7 @@
 import { grantHeadroom } from "@coracle/base/headroom";
 import { allocate, EMPTY, fromLatin1, HEADROOM_BYTES, wordOf } from "../buffers.ts";
 import { KvStoreError } from "../errors.ts";
-import { Views } from "../store/views.ts";
+import { Views } from "../store/encoding/views.ts";
 import { ARGUMENT_BYTES, DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
 
 /** An array request has a name (its first bulk string, as Latin-1) and arguments. An inline one is the bare line. */

@@ -1,7 +1,7 @@
 /** Parses RESP2 replies from a byte stream, for the command line's client. */
 import { KvStoreError } from "../errors.ts";
 import { type Reply, ReplyError, SimpleString } from "../reply.ts";
-import { Views } from "../store/views.ts";
+import { Views } from "../store/encoding/views.ts";
 
 const [CR, LF, DOLLAR, ZERO, COLON] = [13, 10, 36, 48, 58];
 const MAX_DIGITS = 9;

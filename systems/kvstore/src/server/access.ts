@@ -85,7 +85,7 @@ export function checkDatabasesFormat(backend: Backend): ReplyError | undefined {
   return checkNewFormat(backend, DATABASES_VERSION, store.hasHadDatabases, "a database other than 0");
 }
 
-/** Refuses the commands and options of Redis 8 and Valkey 9. Their first use sets the mark (store/edits.ts). */
+/** Refuses the commands and options of Redis 8 and Valkey 9. Their first use sets the mark (store/apply/edits.ts). */
 export function checkRedis8Version(backend: Backend, maySplitStrings: boolean): ReplyError | undefined {
   const isMarked = hasSplitStrings(backend.store.reader().parts);
   if (isMarked || maySplitStrings) return checkNewFormat(backend, REDIS_8_VERSION, isMarked, "this command");

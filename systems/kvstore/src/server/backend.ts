@@ -7,8 +7,8 @@ import type { KvStoreError } from "../errors.ts";
 import type { ShardRecord } from "../shards/record.ts";
 import type { Endpoint } from "../shards/topology.ts";
 import type { Shards } from "../shards/types.ts";
-import type { DiskGuard } from "../store/disk-guard.ts";
 import type { Store } from "../store/store.ts";
+import type { DiskGuard } from "../store/writer/disk-guard.ts";
 
 /** Whether a replica answers reads: never, always, or only while its data is at most `maxStalenessMs` old. */
 export type ReplicaReads = "never" | "stale" | "bounded";

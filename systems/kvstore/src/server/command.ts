@@ -3,12 +3,12 @@
  * operation in the replicated log), or a session command, which needs the client's connection (session/command.ts).
  */
 import { type Reply, ReplyError } from "../reply.ts";
+import { refusalOf } from "../store/apply/operations.ts";
 import { type Args, at, keyword } from "../store/collections/arguments.ts";
-import type { Operation } from "../store/entry.ts";
+import type { Operation } from "../store/encoding/entry.ts";
 import type { Keyspace, ReadableKeyspace } from "../store/keyspace.ts";
 import { MAX_KEY_BYTES } from "../store/keyspace.ts";
 import { checkClock, isTooLarge, metered, stepsSoFar, type WorkLimits, WorkMeter } from "../store/meter.ts";
-import { refusalOf } from "../store/operations.ts";
 import type { CommandTraits, Flag, Group } from "./command-flags.ts";
 import type { ScanCursors } from "./cursors.ts";
 import type { MetadataWriter } from "./metadata.ts";

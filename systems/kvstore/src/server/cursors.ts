@@ -14,9 +14,9 @@
  */
 
 import { EMPTY } from "../buffers.ts";
+import { checksum } from "../store/encoding/row-checksum.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace, type Row } from "../store/keyspace.ts";
 import { exemptFromMemoryLimit } from "../store/meter.ts";
-import { checksum } from "../store/row-checksum.ts";
 
 const TAIL_BYTES = 3;
 const STEM_CHECKSUMS = 2 ** 10;

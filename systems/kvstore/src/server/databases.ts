@@ -1,7 +1,7 @@
 /** Parses and checks database numbers in commands such as SELECT. */
 import { NO_SUCH_DB, NOT_AN_INTEGER, ReplyError } from "../reply.ts";
 import { DATABASES } from "../store/databases/directory.ts";
-import { parseInteger } from "../store/numbers.ts";
+import { parseInteger } from "../store/encoding/numbers.ts";
 import { type Args, at, type CommandSpec } from "./command.ts";
 
 const NOT_32_BITS = new ReplyError("ERR value is out of range, value must between -2147483648 and 2147483647");

@@ -1,9 +1,9 @@
 /** Changes to function libraries, users and loaded scripts, which belong to the store and not to a key (store/metadata.ts). */
 import { randomBytes } from "node:crypto";
 import { ReplyError } from "../reply.ts";
-import type { DecodedOperation, Operation } from "../store/entry.ts";
+import { operation, operationOn, type Query, runOperation } from "../store/apply/operations.ts";
+import type { DecodedOperation, Operation } from "../store/encoding/entry.ts";
 import { hasMetadata, type MetadataChange, type MetadataKind, metadataArguments } from "../store/metadata.ts";
-import { operation, operationOn, type Query, runOperation } from "../store/operations.ts";
 import { LOADED_SCRIPTS_VERSION, METADATA_VERSION } from "../store/versions.ts";
 import { checkVersions, checkWritable } from "./access.ts";
 import type { Backend } from "./backend.ts";

@@ -2,7 +2,7 @@
 import { cpuTime } from "../cpu-time.ts";
 import type { Reply } from "../reply.ts";
 import type { DryRun } from "../store/dry-run.ts";
-import { type Operation, operationSize } from "../store/entry.ts";
+import { type Operation, operationSize } from "../store/encoding/entry.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import type { BlockedClients, PlannedWrite, Proposal, StepPlanner } from "./proposal.ts";
 

@@ -7,7 +7,7 @@
 
 import type { ReplicatedLog } from "@coracle/lease-log";
 import { ReplyError } from "../reply.ts";
-import type { Operation } from "../store/entry.ts";
+import type { Operation } from "../store/encoding/entry.ts";
 import { isTooLarge } from "../store/meter.ts";
 import { type BatchContext, PipelinePlanner, PlannedBatch } from "./planned-batch.ts";
 import type { Plan, PlannedWrite, Proposal, QueuedWrite } from "./proposal.ts";

@@ -1,7 +1,7 @@
 /** The types of the writes that clients submit for batching into log entries (proposer.ts). */
 import type { Reply } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
-import type { Operation } from "../store/entry.ts";
+import type { Operation } from "../store/encoding/entry.ts";
 import type { ChangeListener, Keyspace } from "../store/keyspace.ts";
 
 export type WriteBarrier = () => Promise<void> | undefined;

@@ -11,14 +11,14 @@
 
 import { LeaseLogError, type ReplicatedLog } from "@coracle/lease-log";
 import type { Reply } from "../reply.ts";
+import type { DryRunRecord } from "../store/apply/dry-run-record.ts";
+import { CostEstimate, hasManyArguments } from "../store/apply/estimate.ts";
+import type { Query } from "../store/apply/operations.ts";
+import { LONG_MARK } from "../store/apply/prepared.ts";
 import { DryRun, ENTRY_SHARE } from "../store/dry-run.ts";
-import type { DryRunRecord } from "../store/dry-run-record.ts";
-import { encodeEntry, type Operation, operationSize } from "../store/entry.ts";
-import { CostEstimate, hasManyArguments } from "../store/estimate.ts";
+import { encodeEntry, type Operation, operationSize } from "../store/encoding/entry.ts";
 import { reportGarbage } from "../store/garbage.ts";
 import type { WorkLimits } from "../store/meter.ts";
-import type { Query } from "../store/operations.ts";
-import { LONG_MARK } from "../store/prepared.ts";
 import type { Store } from "../store/store.ts";
 import { batchLength, MAX_ENTRY_OPERATIONS } from "./batch-size.ts";
 import { GroupCommitDelay } from "./group-commit-delay.ts";

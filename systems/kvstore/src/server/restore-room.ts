@@ -1,6 +1,7 @@
 /** The room that a member has for a restore, which holds the old and the new keys at once. */
-import { type DiskRoom, shortfallOf } from "../store/disk-guard.ts";
-import { usedBytesOf } from "../store/pages.ts";
+
+import { usedBytesOf } from "../store/lmdb/pages.ts";
+import { type DiskRoom, shortfallOf } from "../store/writer/disk-guard.ts";
 import type { Backend } from "./backend.ts";
 
 export interface RestoreRoom extends DiskRoom {

@@ -1,7 +1,7 @@
-/** Sets the store's time back to the clock (store/clock.ts). */
+/** Sets the store's time back to the clock (store/apply/clock.ts). */
 import type { Logger } from "@coracle/pod";
 import { ReplyError } from "../reply.ts";
-import { operation } from "../store/operations.ts";
+import { operation } from "../store/apply/operations.ts";
 import type { Store } from "../store/store.ts";
 import { checkRewindVersion, checkWritable, failureReply } from "./access.ts";
 import type { Backend } from "./backend.ts";

@@ -1,7 +1,7 @@
 /** The values in force of the CONFIG settings that have no other home. settings/member-config.ts decides them. */
 
 import { MAX_LONG } from "../store/collections/arguments.ts";
-import { parseInteger } from "../store/numbers.ts";
+import { parseInteger } from "../store/encoding/numbers.ts";
 
 /** Applies the value. Returns the reason if it is invalid. */
 type Setter = (text: string) => string | undefined;

@@ -8,7 +8,7 @@
  */
 import { Socket } from "node:net";
 import { copyOf } from "../buffers.ts";
-import { Views } from "../store/views.ts";
+import { Views } from "../store/encoding/views.ts";
 
 /** Libuv never reads more than this at once. */
 const BUFFER = Buffer.alloc(64 * 1024);

@@ -4,12 +4,12 @@
  * parts. Nothing depends on it but speed, so a suggestion may be dropped: the next command repeats it.
  */
 import { copyOf } from "../buffers.ts";
-import { unlessDamaged } from "../store/damage.ts";
-import { decodeOperation, inDatabase, type Operation } from "../store/entry.ts";
-import { patchesString } from "../store/estimate.ts";
+import { patchesString } from "../store/apply/estimate.ts";
+import { OPERATIONS, operation } from "../store/apply/operations.ts";
+import { decodeOperation, inDatabase, type Operation } from "../store/encoding/entry.ts";
 import { hasSplitStrings } from "../store/format-mark.ts";
 import type { SplitListener } from "../store/keyspace.ts";
-import { OPERATIONS, operation } from "../store/operations.ts";
+import { unlessDamaged } from "../store/lmdb/damage.ts";
 import { MAX_COPIED_BYTES } from "../store/strings/write.ts";
 import { checkSplitStringsFormat, checkWritable } from "./access.ts";
 import type { Backend } from "./backend.ts";

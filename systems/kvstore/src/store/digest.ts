@@ -3,8 +3,8 @@ import { hash } from "node:crypto";
 import { nextExpiry } from "./collections/fields/expiries.ts";
 import { decode } from "./collections/head.ts";
 import { splitHeadIn } from "./collections/strings.ts";
+import { fieldTimesIn, MAX_TIME_MS } from "./encoding/value.ts";
 import type { ReadableKeyspace } from "./keyspace.ts";
-import { fieldTimesIn, MAX_TIME_MS } from "./value.ts";
 
 /** How many bytes of a value are read and digested per step of the work limit (meter.ts). */
 export const DIGESTED_PER_STEP = 256;

@@ -10,14 +10,14 @@
 
 import { cpuTime } from "../cpu-time.ts";
 import { itemsOf, type Reply, replyBytes } from "../reply.ts";
-import { DryRunRecord } from "./dry-run-record.ts";
-import { type DecodedOperation, decodeOperation, type Operation } from "./entry.ts";
-import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./estimate.ts";
+import { DryRunRecord } from "./apply/dry-run-record.ts";
+import { ARGUMENT_STEPS, boundOf, CostEstimate, hasManyArguments, isBoundedByRequest } from "./apply/estimate.ts";
+import { OPERATIONS, type Query, runOperation } from "./apply/operations.ts";
+import { type PreparedEntry, replayNotifications } from "./apply/prepared.ts";
+import { isRestoreOperation, RESTORE_OPERATIONS } from "./apply/staged-restore.ts";
+import { type DecodedOperation, decodeOperation, type Operation } from "./encoding/entry.ts";
 import type { ChangeListener, OperationRunner } from "./keyspace.ts";
 import { checkClock, LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
-import { OPERATIONS, type Query, runOperation } from "./operations.ts";
-import { type PreparedEntry, replayNotifications } from "./prepared.ts";
-import { isRestoreOperation, RESTORE_OPERATIONS } from "./staged-restore.ts";
 import type { ScratchKeyspace, Store } from "./store.ts";
 
 /** A log entry is closed once its commands have used this fraction of the memory limit, or this many steps. */

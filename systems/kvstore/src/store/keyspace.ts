@@ -2,8 +2,8 @@
 
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
-import type { Span } from "./bytes.ts";
-import type { DecodedOperation } from "./entry.ts";
+import type { Span } from "./encoding/bytes.ts";
+import type { DecodedOperation } from "./encoding/entry.ts";
 
 /** The longest key of any row. LMDB's pages of 4 KiB allow 1978 bytes, and lmdb-file.ts adds a prefix byte. */
 export const MAX_ROW_KEY_BYTES = 1977;

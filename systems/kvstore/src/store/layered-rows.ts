@@ -5,8 +5,9 @@
  */
 
 import { EMPTY } from "../buffers.ts";
-import { type Span, spanOf } from "./bytes.ts";
-import { hashOf } from "./key-hash.ts";
+import { type Span, spanOf } from "./encoding/bytes.ts";
+import { hashOf } from "./encoding/key-hash.ts";
+import { MAX_TIME_MS } from "./encoding/value.ts";
 import {
   checkKeyLength,
   MAX_ROW_KEY_BYTES,
@@ -15,13 +16,12 @@ import {
   type Row,
   withoutLimit,
 } from "./keyspace.ts";
-import { type ExpiringKey, Layer } from "./layer.ts";
-import type { LmdbTable } from "./lmdb-table.ts";
+import type { LmdbTable } from "./lmdb/lmdb-table.ts";
+import { type ExpiringKey, Layer } from "./memtable/layer.ts";
+import { Overlay, type OverlayImage, type RollbackOutcome } from "./memtable/overlay.ts";
+import { keysIn } from "./memtable/row-format.ts";
+import { rowBytes, type SizeCounter } from "./memtable/size-counter.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "./meter.ts";
-import { Overlay, type OverlayImage, type RollbackOutcome } from "./overlay.ts";
-import { keysIn } from "./row-format.ts";
-import { rowBytes, type SizeCounter } from "./size-counter.ts";
-import { MAX_TIME_MS } from "./value.ts";
 
 type LowerLayers = Pick<LmdbTable, "forgetAll" | "size">;
 

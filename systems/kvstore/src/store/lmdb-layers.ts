@@ -1,10 +1,11 @@
 /** The memtables over each LMDB table: one that takes new writes, and sealed ones that wait to be flushed. */
-import { Layer } from "./layer.ts";
+
+import type { BaseState } from "./apply/prepared.ts";
 import { LayeredRows } from "./layered-rows.ts";
-import type { PerTable } from "./lmdb-file.ts";
-import type { LmdbTable, LmdbTables } from "./lmdb-table.ts";
-import { copyOfOverlay, Overlay } from "./overlay.ts";
-import type { BaseState } from "./prepared.ts";
+import type { PerTable } from "./lmdb/lmdb-file.ts";
+import type { LmdbTable, LmdbTables } from "./lmdb/lmdb-table.ts";
+import { Layer } from "./memtable/layer.ts";
+import { copyOfOverlay, Overlay } from "./memtable/overlay.ts";
 
 export class Memtables {
   readonly lmdb: LmdbTable;

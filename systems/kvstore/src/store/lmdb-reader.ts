@@ -1,14 +1,14 @@
 /** A read-only view of the data in LMDB, for a worker thread. It stays the same while others write. */
 
+import type { BaseState } from "./apply/prepared.ts";
 import type { ReadableDatabase } from "./keyspace.ts";
-import { Layer } from "./layer.ts";
-import { LayeredKeyspace } from "./layered-keyspace.ts";
+import { LayeredKeyspace } from "./keyspaces/layered-keyspace.ts";
 import { LayeredRows } from "./layered-rows.ts";
-import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb-file.ts";
-import { LmdbTable } from "./lmdb-table.ts";
+import { type LmdbFile, partsOf, type TableIndex, type TableSet } from "./lmdb/lmdb-file.ts";
+import { LmdbTable } from "./lmdb/lmdb-table.ts";
+import { Layer } from "./memtable/layer.ts";
+import { Overlay, type OverlayImage } from "./memtable/overlay.ts";
 import { checkMetadata, isRestoring, readPosition, readProgress, readRestoreState, readTime } from "./meta-table.ts";
-import { Overlay, type OverlayImage } from "./overlay.ts";
-import type { BaseState } from "./prepared.ts";
 
 /**
  * Calls `read` with the newest data, as of the time `now`. Returns undefined instead if LMDB's file is not the state

@@ -9,9 +9,9 @@ import { KvStoreError, messageOf } from "../errors.ts";
 import { lowerThreadPriority } from "../thread-priority.ts";
 import { IndexBacklog } from "./deferred-index/backlog.ts";
 import { reportGarbage } from "./garbage.ts";
-import { type CopyCursor, LmdbCopy, type RowChange, rowChange } from "./lmdb-copy.ts";
-import { openLmdb, partsOf } from "./lmdb-file.ts";
-import { type LmdbTable, tablesOf } from "./lmdb-table.ts";
+import { openLmdb, partsOf } from "./lmdb/lmdb-file.ts";
+import { type LmdbTable, tablesOf } from "./lmdb/lmdb-table.ts";
+import { type CopyCursor, LmdbCopy, type RowChange, rowChange } from "./writer/lmdb-copy.ts";
 import type {
   CommitTask,
   CopyTask,
@@ -22,7 +22,7 @@ import type {
   ThreadData,
   WriterAnswer,
   WriteTask,
-} from "./lmdb-writer.ts";
+} from "./writer/lmdb-writer.ts";
 
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;

@@ -7,10 +7,10 @@ import { crc32 } from "node:zlib";
 import type { Position } from "@coracle/lease-log";
 import { allocate } from "../buffers.ts";
 import { KvStoreError, UNKNOWN_FORMAT } from "../errors.ts";
-import type { EntryProgress } from "./applier.ts";
-import { corrupt } from "./damage.ts";
-import type { LmdbFile, ReadableTable } from "./lmdb-file.ts";
-import type { StagedRestoreState } from "./restore-state.ts";
+import type { EntryProgress } from "./apply/applier.ts";
+import { corrupt } from "./lmdb/damage.ts";
+import type { LmdbFile, ReadableTable } from "./lmdb/lmdb-file.ts";
+import type { StagedRestoreState } from "./lmdb/restore-state.ts";
 
 type MetaTable = LmdbFile["meta"];
 

@@ -8,13 +8,13 @@
  */
 
 import { OK, type Reply } from "../reply.ts";
-import { uint48At } from "./bytes.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "./collections/parts.ts";
 import type { Edit } from "./edit.ts";
-import { clearExceptImport } from "./import-record.ts";
+import { uint48At } from "./encoding/bytes.ts";
+import { valueIn } from "./encoding/value.ts";
 import { clearsOneDatabase, type Keyspace, MAX_ROW_KEY_BYTES, type ReadablePartsTable, type Row } from "./keyspace.ts";
+import { clearExceptImport } from "./keyspaces/import-record.ts";
 import { chargeSteps } from "./meter.ts";
-import { valueIn } from "./value.ts";
 
 /** Tables of id 0, whose numbers must never change; parts.ts defines the lower ones. */
 const KINDS = {

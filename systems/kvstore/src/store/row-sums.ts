@@ -6,10 +6,10 @@ import { concat } from "../buffers.ts";
 import { isSystemRow } from "./collections/parts.ts";
 import { MAIN_DB } from "./databases/directory.ts";
 import { physicalDbOf } from "./databases/physical-db-rows.ts";
+import { checksum } from "./encoding/row-checksum.ts";
+import { isCollection } from "./encoding/value.ts";
 import type { Row } from "./keyspace.ts";
-import type { LayeredKeyspace } from "./layered-keyspace.ts";
-import { checksum } from "./row-checksum.ts";
-import { isCollection } from "./value.ts";
+import type { LayeredKeyspace } from "./keyspaces/layered-keyspace.ts";
 
 const MODULUS = 2 ** 48;
 const PAGE_ROWS = 4096;

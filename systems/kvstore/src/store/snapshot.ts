@@ -18,10 +18,10 @@ import { crc32 } from "node:zlib";
 import { allocate } from "../buffers.ts";
 import { KvStoreError, UNKNOWN_FORMAT } from "../errors.ts";
 import type { SnapshotSlots } from "../shards/types.ts";
-import { ByteReader, sizedLength, writeSized } from "./bytes.ts";
+import { ByteReader, sizedLength, writeSized } from "./encoding/bytes.ts";
+import { isCollection } from "./encoding/value.ts";
 import type { Row } from "./keyspace.ts";
-import type { StagedRestoreState } from "./restore-state.ts";
-import { isCollection } from "./value.ts";
+import type { StagedRestoreState } from "./lmdb/restore-state.ts";
 
 const MAGIC = Buffer.from("KVSTORE\x01");
 const DATABASES_MAGIC = Buffer.from("KVSTORE\x02");

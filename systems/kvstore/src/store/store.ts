@@ -5,22 +5,22 @@ import type { Entry, StateMachine } from "@coracle/lease-log";
 import { lockFolder, WalError } from "@coracle/wal";
 import { KvStoreError } from "../errors.ts";
 import type { Reply } from "../reply.ts";
-import { type CompactedSizes, type CompactOptions, removeCopy } from "./compaction.ts";
-import { asDamage } from "./damage.ts";
+import type { RecordedEntry } from "./apply/dry-run-record.ts";
+import type { Query } from "./apply/operations.ts";
+import type { BaseState, PreparedEntry } from "./apply/prepared.ts";
 import type { IndexLimits } from "./deferred-index/catch-up.ts";
-import type { DiskGuard, DiskUse } from "./disk-guard.ts";
-import type { RecordedEntry } from "./dry-run-record.ts";
 import { type DamageOptions, openChecked } from "./integrity/open-checked.ts";
 import type { ChangeListener, Keyspace, ReadableDatabase, Warn } from "./keyspace.ts";
-import type { LayeredKeyspace } from "./layered-keyspace.ts";
+import type { LayeredKeyspace } from "./keyspaces/layered-keyspace.ts";
+import type { SlotOwnership } from "./keyspaces/slot-ownership.ts";
 import type { KeyCounts } from "./layered-rows.ts";
+import { asDamage } from "./lmdb/damage.ts";
+import type { FileUse } from "./lmdb/pages.ts";
+import type { PendingRestore } from "./lmdb/restore-state.ts";
 import { LmdbStore } from "./lmdb-store.ts";
-import type { Query } from "./operations.ts";
 import { removeIncoming } from "./page-copy/receive.ts";
-import type { FileUse } from "./pages.ts";
-import type { BaseState, PreparedEntry } from "./prepared.ts";
-import type { PendingRestore } from "./restore-state.ts";
-import type { SlotOwnership } from "./slot-ownership.ts";
+import { type CompactedSizes, type CompactOptions, removeCopy } from "./writer/compaction.ts";
+import type { DiskGuard, DiskUse } from "./writer/disk-guard.ts";
 
 /** A throwaway overlay of the data, for dry runs. */
 export type ScratchKeyspace = Omit<Keyspace, "runner"> &

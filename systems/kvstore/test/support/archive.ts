@@ -8,7 +8,7 @@ import { backupNow, fetchBackup, listBackups, openDestination, startAgent } from
 import { until } from "@coracle/testing";
 import { backupSystemAt } from "../../src/archive/system.ts";
 import { keysIn } from "../../src/backup/snapshot-keys.ts";
-import { isCollection, valueIn } from "../../src/store/value.ts";
+import { isCollection, valueIn } from "../../src/store/encoding/value.ts";
 import { SECRET, type ShardedStore } from "./shards.ts";
 
 export function systemOf({ groups }: Pick<ShardedStore, "groups">, login = {}) {

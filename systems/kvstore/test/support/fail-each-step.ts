@@ -2,11 +2,11 @@ import { expect } from "vitest";
 import { ReplyError } from "../../src/reply.ts";
 import { queriesWith } from "../../src/server/commands/commands.ts";
 import { ScanCursors } from "../../src/server/cursors.ts";
-import type { Operation } from "../../src/store/entry.ts";
-import type { LayeredKeyspace } from "../../src/store/layered-keyspace.ts";
+import { operation, runOperation } from "../../src/store/apply/operations.ts";
+import type { Operation } from "../../src/store/encoding/entry.ts";
+import type { LayeredKeyspace } from "../../src/store/keyspaces/layered-keyspace.ts";
+import { SizeCounter } from "../../src/store/memtable/size-counter.ts";
 import { NO_LIMITS } from "../../src/store/meter.ts";
-import { operation, runOperation } from "../../src/store/operations.ts";
-import { SizeCounter } from "../../src/store/size-counter.ts";
 import { arm, disarm, OUT_OF_MEMORY, REFUSAL, stateOf } from "./step-faults.ts";
 import { COMMAND_WORKLOADS, INTERNAL_WORKLOADS } from "./workloads.ts";
 

@@ -1,5 +1,5 @@
 /** Keeps parts in memory, for tests of collections without a store. */
-import { type Span, spanOf } from "../../src/store/bytes.ts";
+import { type Span, spanOf } from "../../src/store/encoding/bytes.ts";
 import type { PartsTable, RangeQuery, Row } from "../../src/store/keyspace.ts";
 
 export class MemoryParts implements PartsTable {

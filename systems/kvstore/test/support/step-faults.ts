@@ -1,8 +1,8 @@
 /** Throws at a chosen step of an operation. It changes classes of the store, so only isolated tests may load it. */
 import { KvStoreError } from "../../src/errors.ts";
-import { LayeredKeyspace } from "../../src/store/layered-keyspace.ts";
+import { LayeredKeyspace } from "../../src/store/keyspaces/layered-keyspace.ts";
+import { Savepoint } from "../../src/store/keyspaces/savepoint.ts";
 import { LayeredRows } from "../../src/store/layered-rows.ts";
-import { Savepoint } from "../../src/store/savepoint.ts";
 
 export const REFUSAL = new KvStoreError("bad-arguments", "ERR injected");
 export const OUT_OF_MEMORY = new RangeError("injected");

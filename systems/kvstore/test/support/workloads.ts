@@ -1,9 +1,15 @@
 /** Writes that between them run every operation of the log, and the keys that they need. */
 
 import { findCommand } from "../../src/server/commands/commands.ts";
-import { decodeOperation, encodeEntry, encodeOperation, inDatabase, type Operation } from "../../src/store/entry.ts";
-import { type OperationName, operation } from "../../src/store/operations.ts";
-import { storedValue } from "../../src/store/value.ts";
+import { type OperationName, operation } from "../../src/store/apply/operations.ts";
+import {
+  decodeOperation,
+  encodeEntry,
+  encodeOperation,
+  inDatabase,
+  type Operation,
+} from "../../src/store/encoding/entry.ts";
+import { storedValue } from "../../src/store/encoding/value.ts";
 import { type Words, wordsOf } from "./conversation.ts";
 import { many } from "./every-type.ts";
 import type { SoloServer } from "./solo-server.ts";

@@ -8,14 +8,14 @@
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";
 import type { SnapshotRows } from "../../rdb/content.ts";
-import { uint48Bytes } from "../../store/bytes.ts";
 import { collectionIdIn, withPartsId } from "../../store/collections/head.ts";
 import { collectionIdOf, ID_BYTES, isSystemRow } from "../../store/collections/parts.ts";
+import { uint48Bytes } from "../../store/encoding/bytes.ts";
+import { storedValue } from "../../store/encoding/value.ts";
 import { FORMAT_MARK_KEY, SPLIT_STRINGS_KEY } from "../../store/format-mark.ts";
 import type { Row } from "../../store/keyspace.ts";
 import { isVersionRow } from "../../store/metadata.ts";
 import { encodeInPieces, type SnapshotHeader } from "../../store/snapshot.ts";
-import { storedValue } from "../../store/value.ts";
 import type { BackupRows } from "../backup-file.ts";
 import { keysIn } from "../snapshot-keys.ts";
 

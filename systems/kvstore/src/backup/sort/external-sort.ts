@@ -3,9 +3,9 @@
  * holds one block of each run. So long rows can't take part; they follow at the end, in the order in which they came.
  */
 import { allocate, compareBytes } from "../../buffers.ts";
-import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/encoding/bytes.ts";
 import type { Row } from "../../store/keyspace.ts";
-import { SortedRun } from "../../store/sorted-run.ts";
+import { SortedRun } from "../../store/memtable/sorted-run.ts";
 import type { ScratchFile } from "./scratch-file.ts";
 
 export const MAX_SORTED_BYTES = 16 * 1024;

@@ -3,9 +3,9 @@
 import type { MemberLog } from "@coracle/lease-log";
 import type { Backend } from "../../server/backend.ts";
 import type { MoveBlockers } from "../../shards/status.ts";
-import { unlessDamaged } from "../../store/damage.ts";
 import { hasSplitStrings } from "../../store/format-mark.ts";
-import { IMPORT_UNDER_WAY } from "../../store/slot-ownership.ts";
+import { IMPORT_UNDER_WAY } from "../../store/keyspaces/slot-ownership.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import { SHARDS_VERSION, SPLIT_STRINGS_VERSION } from "../../store/versions.ts";
 
 export interface ShardBackend extends Pick<Backend, "store" | "disk" | "closure"> {

@@ -3,7 +3,7 @@ import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { type Entry, type Item, idOf, type SettingName, type Version } from "../../shards/settings/entry.ts";
 import type { Index, SettingsCopy } from "../../shards/settings/sync.ts";
-import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/encoding/bytes.ts";
 
 type Request =
   | { readonly type: "index"; readonly known: readonly string[]; readonly after?: string | undefined }

@@ -21,8 +21,8 @@ import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.t
 import { type Message, StatusTable } from "../../shards/status.ts";
 import type { Topology } from "../../shards/topology.ts";
 import type { ReshardProgress, Route, Shards, SlotClaim } from "../../shards/types.ts";
-import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
-import { operation } from "../../store/operations.ts";
+import { operation } from "../../store/apply/operations.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/encoding/bytes.ts";
 import { SlotCopy } from "../../store/slots/copy.ts";
 import { startSweep } from "../../store/slots/sweep.ts";
 import { mayJoinSwapped, moveBlockersOf, type ShardBackend, whyNotSharded } from "./move-blockers.ts";

@@ -6,7 +6,7 @@ import { CONFIRM_MS, type Peer, SettingsSync } from "../../shards/settings/sync.
 import { SLOTS } from "../../shards/slot.ts";
 import type { MoveBlockers, StatusTable } from "../../shards/status.ts";
 import type { Shards } from "../../shards/types.ts";
-import { unlessDamaged } from "../../store/damage.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import { answerRequest, remoteCopy } from "./settings-bus.ts";
 
 const TOPIC = "settings";

@@ -5,7 +5,7 @@
 
 import { allocate } from "../../buffers.ts";
 import type { Shards } from "../../shards/types.ts";
-import { ByteReader, sizedLength, writeSized } from "../../store/bytes.ts";
+import { ByteReader, sizedLength, writeSized } from "../../store/encoding/bytes.ts";
 import type { Backend } from "../backend.ts";
 import { groupOf } from "./layout.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Recognizes the TRYAGAIN error with which the store refuses a key whose hash slot migrated while its command was
- * queued (store/slot-ownership.ts). Such a command has changed nothing, so it can still be redirected.
+ * queued (store/keyspaces/slot-ownership.ts). Such a command has changed nothing, so it can still be redirected.
  */
 import { KvStoreError } from "../../errors.ts";
 import { type Reply, ReplyError } from "../../reply.ts";

@@ -6,8 +6,8 @@
 import { randomBytes } from "node:crypto";
 import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyDouble, ReplyError, ReplyMap, ReplySet } from "../../reply.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { LONG } from "../../store/meter.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { andThen, atOnce, inTurns, type MaybePromise, mapInSteps, type Steps } from "../../turns.ts";
 import { CATEGORIES } from "../acl/categories.ts";
 import type { Selector } from "../acl/selector.ts";

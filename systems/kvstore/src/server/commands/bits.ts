@@ -1,12 +1,12 @@
 /** Commands that treat strings as arrays of bits. The first bit is the highest one of the first byte. */
 
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { MAX_VALUE_BYTES, operation } from "../../store/apply/operations.ts";
 import { integer, refusal } from "../../store/collections/arguments.ts";
 import { lengthIn, peek } from "../../store/collections/strings.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { pfCount } from "../../store/hyperloglog/count.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { parseInteger } from "../../store/numbers.ts";
-import { MAX_VALUE_BYTES, operation } from "../../store/operations.ts";
 import { readFields } from "../../store/strings/bitfield.ts";
 import { bitIn, countOnes, firstBit, V2_OPERATORS } from "../../store/strings/bitmaps.ts";
 import { type Args, at, keyword, readCommand, type WriteCommand } from "../command.ts";

@@ -1,7 +1,7 @@
 /** Lets pipelined calls of a blocking command share a log entry, as far as none of them has to wait. */
 import { KvStoreError } from "../../errors.ts";
 import { type Reply, replyBytes } from "../../reply.ts";
-import type { Operation } from "../../store/entry.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { Turn } from "../../turns.ts";
 import type { Args, CommandResult, ExecutionContext } from "../command.ts";

@@ -7,10 +7,10 @@
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { itemsOf, NULL_ARRAY, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import { refusalOf } from "../../store/apply/operations.ts";
 import { type CollectionType, typeOf } from "../../store/collections/head.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, metered, unlessLong, WorkMeter } from "../../store/meter.ts";
-import { refusalOf } from "../../store/operations.ts";
 import {
   type Args,
   asCommandResult,

@@ -1,6 +1,6 @@
 /** CLIENT: shows, names and ends connections, and changes their settings. */
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
-import { parseInteger } from "../../store/numbers.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { type Args, at, keyword } from "../command.ts";
 import { isSubscribed } from "../session/channels.ts";
 import { clientLine } from "../session/client-line.ts";

@@ -1,11 +1,11 @@
 /** CLOCK: the operator's commands after a clock that was ahead. */
 import { type Reply, ReplyError } from "../../reply.ts";
+import { operation, orReplyError, runOperation } from "../../store/apply/operations.ts";
 import { count } from "../../store/collections/arguments.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import { type DecodedOperation, inDatabase } from "../../store/entry.ts";
+import { type DecodedOperation, inDatabase } from "../../store/encoding/entry.ts";
+import { expiryIn } from "../../store/encoding/value.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
-import { operation, orReplyError, runOperation } from "../../store/operations.ts";
-import { expiryIn } from "../../store/value.ts";
 import { checkWritable } from "../access.ts";
 import type { Args } from "../command.ts";
 import { rewindStore } from "../rewind.ts";

@@ -10,9 +10,9 @@ import {
 } from "../../reply.ts";
 import { SLOTS, slotOf } from "../../shards/slot.ts";
 import type { Shards } from "../../shards/types.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { activeShards } from "../backend.ts";
 import { type Layout, layoutOf } from "../cluster/layout.ts";
 import { infoText, nodeIdOf, nodeLine, nodesOf, shardIdOf, shardsReply, slotsReply } from "../cluster/reports.ts";

@@ -1,8 +1,8 @@
 /** The command table: every Redis command that kvstore implements, by name. */
 
 import { ReplyError } from "../../reply.ts";
+import type { Query } from "../../store/apply/operations.ts";
 import type { WorkLimits } from "../../store/meter.ts";
-import type { Query } from "../../store/operations.ts";
 import { runReadMetered } from "../command.ts";
 import type { Group } from "../command-flags.ts";
 import type { ScanCursors } from "../cursors.ts";

@@ -1,9 +1,9 @@
 /** DIGEST, and the writes of strings that depend on what is there. SET is in strings.ts. */
 import { fromLatin1 } from "../../buffers.ts";
 import { ReplyError, wrongArity } from "../../reply.ts";
-import { parseShort } from "../../store/numbers.ts";
+import { parseShort } from "../../store/encoding/numbers.ts";
+import { storedValue } from "../../store/encoding/value.ts";
 import { stringDigest } from "../../store/strings/conditions.ts";
-import { storedValue } from "../../store/value.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, readCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";

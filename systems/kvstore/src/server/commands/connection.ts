@@ -1,6 +1,6 @@
 /** Commands about the connection itself. */
 import { OK, type Reply, ReplyError, ReplyMap, SimpleString, WRONG_PASSWORD, wrongArity } from "../../reply.ts";
-import { parseInteger } from "../../store/numbers.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { andThen, type MaybePromise } from "../../turns.ts";
 import { PROTECTED_MODE } from "../access.ts";
 import { type Args, at, keyword } from "../command.ts";

@@ -1,7 +1,7 @@
 /** Commands that choose one of the sixteen databases, or reach from one into another. */
 import { NO_SUCH_DB, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import type { Operation } from "../../store/entry.ts";
-import { operation } from "../../store/operations.ts";
+import { operation } from "../../store/apply/operations.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import { DATABASES_VERSION } from "../../store/versions.ts";
 import { type Args, at, keyword, type WriteCommand } from "../command.ts";
 import { databaseIn, integerIn, isDatabaseIndex } from "../databases.ts";

@@ -1,8 +1,8 @@
-/** Builds command table entries for writes to collections. The store implements them by name (store/edits.ts). */
+/** Builds command table entries for writes to collections. The store implements them by name (store/apply/edits.ts). */
 
 import { ReplyError } from "../../reply.ts";
+import { operationOn } from "../../store/apply/operations.ts";
 import { V2_SUFFIX } from "../../store/edit.ts";
-import { operationOn } from "../../store/operations.ts";
 import { COLLECTIONS_VERSION, REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, hasWord, keyword, type ReadCommand, type WriteCommand } from "../command.ts";
 

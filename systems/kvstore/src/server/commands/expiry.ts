@@ -1,10 +1,10 @@
 /** Expiry options and commands. Every kind of time is converted to milliseconds since 1970 before it is logged. */
 import { NOT_AN_INTEGER, type Reply, ReplyError } from "../../reply.ts";
+import { operation } from "../../store/apply/operations.ts";
 import { MAX_LONG } from "../../store/collections/arguments.ts";
 import { peek } from "../../store/collections/strings.ts";
-import { parseInteger } from "../../store/numbers.ts";
-import { operation } from "../../store/operations.ts";
-import { expiryIn, MAX_TIME_MS } from "../../store/value.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
+import { expiryIn, MAX_TIME_MS } from "../../store/encoding/value.ts";
 import {
   type Args,
   at,

@@ -1,13 +1,13 @@
 /**
- * IMPORT, kvstore's own command for a live migration from Redis. store/import-steps.ts has its rules, and
+ * IMPORT, kvstore's own command for a live migration from Redis. store/apply/import-steps.ts has its rules, and
  * migration/import-client.ts is its client.
  */
 import { OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { ownSlots } from "../../shards/record.ts";
+import { IMPORTING, type ImportStep, importRefusal } from "../../store/apply/import-steps.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import { readHeader, readImportRecord } from "../../store/import-record.ts";
-import { IMPORTING, type ImportStep, importRefusal } from "../../store/import-steps.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
+import { readHeader, readImportRecord } from "../../store/keyspaces/import-record.ts";
 import { metadataNames } from "../../store/metadata.ts";
 import { checkImportVersion, checkPrimary } from "../access.ts";
 import { activeShards, type Backend } from "../backend.ts";

@@ -1,9 +1,9 @@
 /** The options of INCREX, which the log holds in a fixed order (store/strings/bounded-increment.ts). */
 import { EMPTY, fromLatin1, latin1 } from "../../buffers.ts";
 import { ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { orReplyError } from "../../store/apply/operations.ts";
 import { refusal } from "../../store/collections/arguments.ts";
-import { parse } from "../../store/long-double.ts";
-import { orReplyError } from "../../store/operations.ts";
+import { parse } from "../../store/encoding/long-double.ts";
 import { type Arithmetic, FLOATS, INTEGERS } from "../../store/strings/bounded-increment.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, keyword } from "../command.ts";

@@ -1,12 +1,12 @@
 /** Commands for keys of any type, and those that list keys. */
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, replyBytes, SimpleString, TOO_LARGE_A_REPLY } from "../../reply.ts";
+import { operation, operationOn } from "../../store/apply/operations.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { MAX_PAGE_BYTES } from "../../store/collections/members.ts";
 import { peek } from "../../store/collections/strings.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES, withTemporaryMemory } from "../../store/meter.ts";
-import { operation, operationOn } from "../../store/operations.ts";
 import { type Args, at, readCommand, writeCommand } from "../command.ts";
 import type { Flag } from "../command-flags.ts";
 import { positionBetween, type ScanCursors } from "../cursors.ts";

@@ -5,13 +5,13 @@
 
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR, wrongArity } from "../../reply.ts";
+import { operation, operationOn } from "../../store/apply/operations.ts";
 import { isString, lengthIn, stringIn } from "../../store/collections/strings.ts";
-import type { Operation } from "../../store/entry.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
+import { storedValue } from "../../store/encoding/value.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { chargeMemory, exemptFromMemoryLimit, OBJECT_BYTES } from "../../store/meter.ts";
-import { parseInteger } from "../../store/numbers.ts";
-import { operation, operationOn } from "../../store/operations.ts";
-import { storedValue } from "../../store/value.ts";
 import { type Args, at, KEY_TOO_LONG, keyword, readCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { storedPairs, valueAt } from "./strings.ts";

@@ -2,8 +2,8 @@
 import { NOT_AN_INTEGER, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { encodingOf, usageOf } from "../../store/collections/encodings.ts";
 import { peek } from "../../store/collections/strings.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { type Args, at, keyword, type ReadCommand } from "../command.ts";
 import type { Access } from "../eviction/access-tracker.ts";
 import type { Command } from "../session/command.ts";

@@ -7,9 +7,9 @@
 import { KvStoreError } from "../../errors.ts";
 import { ScriptLimitError } from "../../lua/machine.ts";
 import { NULL_ARRAY, type Reply, SimpleString } from "../../reply.ts";
-import type { Operation } from "../../store/entry.ts";
+import { guardHolds } from "../../store/apply/watch-guards.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
-import { guardHolds } from "../../store/watch-guards.ts";
 import { andThen, type MaybePromise, mapInTurns, Turn } from "../../turns.ts";
 import { checkWritable } from "../access.ts";
 import { abortIfWrongSlot } from "../cluster/wrong-slot.ts";

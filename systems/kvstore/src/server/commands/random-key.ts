@@ -3,9 +3,9 @@
  * choice is not uniform. That takes three searches, so calls in quick succession share the keys that were read.
  */
 import type { Reply } from "../../reply.ts";
+import { orReplyError } from "../../store/apply/operations.ts";
 import type { RangeQuery, ReadableKeyspace } from "../../store/keyspace.ts";
 import { exemptFromMemoryLimit } from "../../store/meter.ts";
-import { orReplyError } from "../../store/operations.ts";
 import type { Args } from "../command.ts";
 import { randomBelow, randomPositionBetween, type ScanCursors } from "../cursors.ts";
 import { LookupCounter } from "../session/lookup-counter.ts";

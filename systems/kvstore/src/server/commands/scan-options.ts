@@ -3,7 +3,7 @@
 import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import type { CollectionType } from "../../store/collections/head.ts";
-import { parseInteger } from "../../store/numbers.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { type Args, keyword } from "../command.ts";
 import { compileGlob, type Glob } from "../glob.ts";
 

@@ -11,7 +11,7 @@ import type { Value } from "../../lua/values.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { ARGUMENT_BYTES } from "../../resp/limits.ts";
-import { type Operation, operationSize } from "../../store/entry.ts";
+import { type Operation, operationSize } from "../../store/encoding/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { andThen, type MaybePromise } from "../../turns.ts";
 import type { CallCheck } from "../cluster/scripts.ts";

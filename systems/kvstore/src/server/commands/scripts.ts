@@ -2,8 +2,8 @@
 
 import { EMPTY } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { canReadNow } from "../access.ts";
 import { callCheckOf } from "../cluster/scripts.ts";
 import {

@@ -3,7 +3,7 @@
 import { type LogStatus, successors } from "@coracle/lease-log";
 import { messageOf, systemCode } from "../../errors.ts";
 import { OK, type Reply, ReplyError, SimpleString, SYNTAX_ERROR, VerbatimString } from "../../reply.ts";
-import { usedBytesOf } from "../../store/pages.ts";
+import { usedBytesOf } from "../../store/lmdb/pages.ts";
 import { checkIntact } from "../access.ts";
 import { writesBlocked } from "../backend.ts";
 import { type Args, keyword } from "../command.ts";

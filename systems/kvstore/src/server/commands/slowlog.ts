@@ -1,7 +1,7 @@
 /** SLOWLOG and LATENCY: which commands were slow on this member, and how long commands usually take. */
 import { fromLatin1 } from "../../buffers.ts";
 import { OK, type Reply, ReplyError, ReplyMap, VerbatimString } from "../../reply.ts";
-import { parseInteger } from "../../store/numbers.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import type { Series } from "../activity/latency-monitor.ts";
 import type { Args } from "../command.ts";
 import type { CommandActivity } from "../session/activity.ts";

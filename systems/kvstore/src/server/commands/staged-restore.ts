@@ -1,7 +1,8 @@
 /**
  * REPLACEMENT, kvstore's own command for restoring a backup. A client calls BEGIN, uploads new content for the whole
- * store in numbered parts, and calls FINISH, which swaps it in atomically (store/staged-restore.ts). If the client
- * disconnects before, the parts are dropped, unless it has begun with RESUME. SUBCOMMANDS below lists the arguments.
+ * store in numbered parts, and calls FINISH, which swaps it in atomically (store/apply/staged-restore.ts). If the
+ * client disconnects before, the parts are dropped, unless it has begun with RESUME. SUBCOMMANDS below lists the
+ * arguments.
  */
 
 import { randomBytes } from "node:crypto";
@@ -9,9 +10,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../errors.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, SYNTAX_ERROR } from "../../reply.ts";
 import { SETTING_KINDS } from "../../shards/settings/entry.ts";
+import { operation } from "../../store/apply/operations.ts";
+import { activeRestore, restoreOperation } from "../../store/apply/staged-restore.ts";
 import { DIRECTORY_KEY } from "../../store/databases/directory.ts";
 import { DB_PREFIX_BYTES } from "../../store/databases/physical-db-rows.ts";
-import { encodeOperation, type Operation } from "../../store/entry.ts";
+import { encodeOperation, type Operation } from "../../store/encoding/entry.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
+import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/encoding/value.ts";
 import { MAX_KEY_BYTES, MAX_ROW_KEY_BYTES } from "../../store/keyspace.ts";
 import {
   isBookkeepingKey,
@@ -22,11 +27,7 @@ import {
   readAllMetadata,
   versionOf,
 } from "../../store/metadata.ts";
-import { parseInteger } from "../../store/numbers.ts";
-import { operation } from "../../store/operations.ts";
 import { sumPage } from "../../store/row-sums.ts";
-import { activeRestore, restoreOperation } from "../../store/staged-restore.ts";
-import { MAX_TIME_MS, NO_EXPIRY_TAG, storedValue } from "../../store/value.ts";
 import { STAGED_RESTORE_VERSION } from "../../store/versions.ts";
 import {
   checkDatabasesFormat,

@@ -3,15 +3,15 @@
 import { MAX_TIMER_MS } from "@coracle/base/async";
 import { fromLatin1 } from "../../buffers.ts";
 import { NULL_ARRAY, type Reply, ReplyByKey, ReplyError } from "../../reply.ts";
+import { orReplyError } from "../../store/apply/operations.ts";
 import { type Args, integer, keyword, readOptions, refusal } from "../../store/collections/arguments.ts";
 import { GroupsReader } from "../../store/collections/streams/groups.ts";
 import { type Id, LAST_ID, textOfId } from "../../store/collections/streams/ids.ts";
 import { boundIn, hasV2Option, IN_XREADGROUP, idIn, noGroup } from "../../store/collections/streams/options.ts";
 import { entryReply } from "../../store/collections/streams/replies.ts";
 import { readStream, type StreamReader } from "../../store/collections/streams/stream.ts";
-import type { Operation } from "../../store/entry.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { orReplyError } from "../../store/operations.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { andThen, type MaybePromise, mapInTurns } from "../../turns.ts";
 import { abortError } from "../cluster/wrong-slot.ts";

@@ -12,12 +12,12 @@ import {
   TOO_LARGE_A_REPLY,
   wrongArity,
 } from "../../reply.ts";
+import { operation, operationOn, transactionOf } from "../../store/apply/operations.ts";
 import { isString, lengthIn, peek, rangeIn, stringIn } from "../../store/collections/strings.ts";
-import type { Operation } from "../../store/entry.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
+import { storedValue } from "../../store/encoding/value.ts";
 import type { ReadableKeyspace } from "../../store/keyspace.ts";
-import { parseInteger } from "../../store/numbers.ts";
-import { operation, operationOn, transactionOf } from "../../store/operations.ts";
-import { storedValue } from "../../store/value.ts";
 import { REDIS_8_VERSION } from "../../store/versions.ts";
 import { type Args, at, type ReadCommand, readCommand, type WriteCommand, writeCommand } from "../command.ts";
 import type { Command } from "../session/command.ts";

@@ -2,8 +2,8 @@
 
 import { latin1 } from "../../buffers.ts";
 import { NOT_AN_INTEGER, OK, type Reply, ReplyError, ReplyMap, ReplySet, SYNTAX_ERROR } from "../../reply.ts";
+import { parseInteger } from "../../store/encoding/numbers.ts";
 import { MAX_KEY_BYTES } from "../../store/keyspace.ts";
-import { parseInteger } from "../../store/numbers.ts";
 import { type Args, keyword } from "../command.ts";
 import type { Session } from "../session/session.ts";
 import type { TrackingMode } from "../session/tracking.ts";

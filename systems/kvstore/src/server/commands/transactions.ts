@@ -6,12 +6,12 @@
  */
 
 import { NULL_ARRAY, OK, type Reply, ReplyError } from "../../reply.ts";
+import { transactionOfEncoded } from "../../store/apply/operations.ts";
 import { peek } from "../../store/collections/strings.ts";
 import { DIGESTED_PER_STEP, digestAt } from "../../store/digest.ts";
-import { encodeOperation } from "../../store/entry.ts";
+import { encodeOperation } from "../../store/encoding/entry.ts";
 import { MAX_KEY_BYTES, type ReadableKeyspace } from "../../store/keyspace.ts";
 import { LONG, unlessLong, WorkMeter } from "../../store/meter.ts";
-import { transactionOfEncoded } from "../../store/operations.ts";
 import { andThen, type MaybePromise, mapInTurns, nextTurn, Turn } from "../../turns.ts";
 import { canReadNow, checkDatabasesFormat } from "../access.ts";
 import type { User } from "../acl/user.ts";

@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { type Reply, ReplyError } from "../../reply.ts";
+import { orReplyError } from "../../store/apply/operations.ts";
 import { count, integer, refusal } from "../../store/collections/arguments.ts";
-import { orReplyError } from "../../store/operations.ts";
 import { isPrimary } from "../backend.ts";
 import type { Args } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";

@@ -5,8 +5,8 @@
  * The table is set-associative: a hash maps to a bucket of a few slots. If that is full and the table can't grow, its
  * coldest entry is dropped. An untracked key ranks as colder than all others, which is then nearly true.
  */
-import { hashOf } from "../../store/key-hash.ts";
-import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
+import { hashOf } from "../../store/encoding/key-hash.ts";
+import type { LayeredKeyspace } from "../../store/keyspaces/layered-keyspace.ts";
 
 const BUCKET_SLOTS = 8;
 /** A slot has a key's hash (4 bytes), the time of its last access (8), and its counter (1). */

@@ -11,11 +11,11 @@
  */
 
 import { cpuTime } from "../../cpu-time.ts";
-import { inDatabase, type Operation, operationSize } from "../../store/entry.ts";
+import { OPERATIONS, operation, operationOn } from "../../store/apply/operations.ts";
+import { inDatabase, type Operation, operationSize } from "../../store/encoding/entry.ts";
 import { type CurrentOperation, MAX_KEY_BYTES } from "../../store/keyspace.ts";
+import { SizeCounter } from "../../store/memtable/size-counter.ts";
 import { isBookkeepingKey } from "../../store/metadata.ts";
-import { OPERATIONS, operation, operationOn } from "../../store/operations.ts";
-import { SizeCounter } from "../../store/size-counter.ts";
 import { checkWritable } from "../access.ts";
 import type { Backend } from "../backend.ts";
 import type { PriorityWrite } from "../proposal.ts";

@@ -7,10 +7,10 @@
 import { EMPTY } from "../../buffers.ts";
 import { FIRST_DIRECTORY, MAIN_DB, readDirectory } from "../../store/databases/directory.ts";
 import { keyIn, physicalDbOf } from "../../store/databases/physical-db-rows.ts";
-import type { ExpiringKey } from "../../store/layer.ts";
+import { expiryIn, firstExpiryIn, MAX_TIME_MS } from "../../store/encoding/value.ts";
 import type { LayeredRows } from "../../store/layered-rows.ts";
+import type { ExpiringKey } from "../../store/memtable/layer.ts";
 import type { Store } from "../../store/store.ts";
-import { expiryIn, firstExpiryIn, MAX_TIME_MS } from "../../store/value.ts";
 import type { FoundKey } from "./sampler.ts";
 
 type ExpiringCandidate = FoundKey & ExpiringKey;

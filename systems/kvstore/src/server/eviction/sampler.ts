@@ -9,8 +9,8 @@
  */
 import { firstIndex } from "../../store/collections/runs.ts";
 import { DATABASES } from "../../store/databases/directory.ts";
-import { REMOVED } from "../../store/layer.ts";
-import type { LayeredKeyspace } from "../../store/layered-keyspace.ts";
+import type { LayeredKeyspace } from "../../store/keyspaces/layered-keyspace.ts";
+import { REMOVED } from "../../store/memtable/layer.ts";
 import { randomBelow } from "../cursors.ts";
 
 /** One character for the database, then the key. So positions sort by database, then by key. */

@@ -6,10 +6,10 @@
 
 import { usageOf } from "../../store/collections/encodings.ts";
 import { decode, isPacked, isSplitString } from "../../store/collections/head.ts";
-import { unlessDamaged } from "../../store/damage.ts";
-import { ROW_BYTES } from "../../store/size-counter.ts";
+import { expiryIn, isCollection, isExpired } from "../../store/encoding/value.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
+import { ROW_BYTES } from "../../store/memtable/size-counter.ts";
 import type { Store } from "../../store/store.ts";
-import { expiryIn, isCollection, isExpired } from "../../store/value.ts";
 import { type AccessTracker, keyHashOf } from "./access-tracker.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { type FoundKey, type KeySampler, keyAt, type Position, positionOf } from "./sampler.ts";

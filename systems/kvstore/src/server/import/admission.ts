@@ -1,6 +1,6 @@
 /** Which commands clients may run during an import: none that would take half a copy for the data, or change it. */
 import type { ReplyError } from "../../reply.ts";
-import { IMPORTING } from "../../store/import-steps.ts";
+import { IMPORTING } from "../../store/apply/import-steps.ts";
 import { type Args, fullNameOf, hasFlag } from "../command.ts";
 import type { Command } from "../session/command.ts";
 import { mayWrite } from "../session/may-write.ts";

@@ -5,8 +5,8 @@
 import { KvStoreError } from "../../errors.ts";
 import { OK, type Reply, ReplyError } from "../../reply.ts";
 import { replyIs } from "../../reply-codes.ts";
-import type { Operation } from "../../store/entry.ts";
-import { IMPORTING, importRefusal } from "../../store/import-steps.ts";
+import { IMPORTING, importRefusal } from "../../store/apply/import-steps.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import { LONG, unlessLong } from "../../store/meter.ts";
 import { nextTurn, Turn } from "../../turns.ts";
 import { isWrongSlot } from "../cluster/wrong-slot.ts";

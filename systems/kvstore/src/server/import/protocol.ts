@@ -8,8 +8,8 @@ import { KvStoreError } from "../../errors.ts";
 import type { Words } from "../../rdb/commands.ts";
 import { DEFAULT_REQUEST_LIMITS } from "../../resp/limits.ts";
 import type { SlotRanges } from "../../shards/slot.ts";
-import { ByteReader, varintSize, writeSized, writeVarint } from "../../store/bytes.ts";
-import type { ImportRecord } from "../../store/import-record.ts";
+import { ByteReader, varintSize, writeSized, writeVarint } from "../../store/encoding/bytes.ts";
+import type { ImportRecord } from "../../store/keyspaces/import-record.ts";
 
 /** Of an id, a stream or a note. */
 export const MAX_NAME_BYTES = 256;

@@ -1,9 +1,9 @@
-/** Plans the steps of an import (store/import-steps.ts). */
+/** Plans the steps of an import (store/apply/import-steps.ts). */
 import { KvStoreError } from "../../errors.ts";
 import { ReplyError } from "../../reply.ts";
-import type { DecodedOperation, Operation } from "../../store/entry.ts";
-import { type ImportStep, REPEATED } from "../../store/import-steps.ts";
-import { operation, runOperation } from "../../store/operations.ts";
+import { type ImportStep, REPEATED } from "../../store/apply/import-steps.ts";
+import { operation, runOperation } from "../../store/apply/operations.ts";
+import type { DecodedOperation, Operation } from "../../store/encoding/entry.ts";
 import { IMPORT_VERSION } from "../../store/versions.ts";
 import { checkVersions, checkWritable } from "../access.ts";
 import type { Args, ExecutionContext } from "../command.ts";

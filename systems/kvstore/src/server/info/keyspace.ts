@@ -1,8 +1,8 @@
 /** INFO's section about keys. */
 import { DATABASES } from "../../store/databases/directory.ts";
+import { expiryIn } from "../../store/encoding/value.ts";
 import type { RangeQuery, ReadableDatabase, ReadableKeyspace, Row } from "../../store/keyspace.ts";
 import type { Store } from "../../store/store.ts";
-import { expiryIn } from "../../store/value.ts";
 import { randomPositionBetween } from "../cursors.ts";
 import type { ServerContext } from "../session/context.ts";
 import type { Fields } from "./fields.ts";

@@ -12,7 +12,7 @@ import { compiledUrl, heapLimits, JobThread } from "@coracle/base/threads";
 import { fromLatin1 } from "../../buffers.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { encodeEntryInSteps, inDatabase } from "../../store/entry.ts";
+import { encodeEntryInSteps, inDatabase } from "../../store/encoding/entry.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";

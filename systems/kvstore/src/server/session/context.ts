@@ -2,8 +2,8 @@
 
 import type { Logger } from "@coracle/pod";
 import type { Reply } from "../../reply.ts";
+import type { Query } from "../../store/apply/operations.ts";
 import type { WorkLimits } from "../../store/meter.ts";
-import type { Query } from "../../store/operations.ts";
 import type { TurnQueue } from "../../turns.ts";
 import type { CounterRates } from "../activity/counter-rates.ts";
 import type { Backend } from "../backend.ts";

@@ -3,12 +3,12 @@
  * `eventsOf` derives Redis' event names and class letters from the tables below, and `KeyEvents` publishes them.
  */
 
+import { OPERATIONS, type OperationName } from "../../store/apply/operations.ts";
 import { keyword } from "../../store/collections/arguments.ts";
 import { typeOf } from "../../store/collections/head.ts";
 import { REPLACED, V2_SUFFIX } from "../../store/edit.ts";
+import { expiryIn } from "../../store/encoding/value.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
-import { OPERATIONS, type OperationName } from "../../store/operations.ts";
-import { expiryIn } from "../../store/value.ts";
 import type { Args } from "../command.ts";
 import type { Channels } from "./channels.ts";
 

@@ -2,8 +2,8 @@
 
 import { KvStoreError } from "../../errors.ts";
 import type { ReplyError } from "../../reply.ts";
+import { OPERATIONS } from "../../store/apply/operations.ts";
 import type { CurrentOperation } from "../../store/keyspace.ts";
-import { OPERATIONS } from "../../store/operations.ts";
 import type { Args } from "../command.ts";
 import { type Access, keyHashOf } from "../eviction/access-tracker.ts";
 import { isDeniedOnOom, OUT_OF_MEMORY, usesKeys } from "../eviction/commands.ts";

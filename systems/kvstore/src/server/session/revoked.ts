@@ -1,5 +1,5 @@
 /** Disconnects clients whose user has lost its rights. Those that send commands are also checked at each of them. */
-import { unlessDamaged } from "../../store/damage.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import type { User } from "../acl/user.ts";
 import { countSubscriptions } from "./channels.ts";
 import { DEFAULT_USER } from "./client-state.ts";

@@ -6,7 +6,7 @@
 import { KvStoreError } from "../../errors.ts";
 import { QUEUED, type Reply, ReplyError, replyBytes } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
-import { inDatabase, type Operation } from "../../store/entry.ts";
+import { inDatabase, type Operation } from "../../store/encoding/entry.ts";
 import { DATABASES_VERSION, REDIS_8_VERSION, SHARDS_VERSION } from "../../store/versions.ts";
 import {
   checkDatabasesFormat,

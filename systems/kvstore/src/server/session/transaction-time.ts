@@ -4,7 +4,7 @@
  * key could expire between two of its commands.
  */
 import { ReplyError } from "../../reply.ts";
-import { encodeOperation, inDatabase, type Operation } from "../../store/entry.ts";
+import { encodeOperation, inDatabase, type Operation } from "../../store/encoding/entry.ts";
 import type { MetadataWriter } from "../metadata.ts";
 import type { QueuedCommand } from "./transaction.ts";
 

@@ -6,9 +6,9 @@
  */
 import { cpuTime } from "../../cpu-time.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
-import type { Operation } from "../../store/entry.ts";
+import { OPERATIONS } from "../../store/apply/operations.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import type { Keyspace } from "../../store/keyspace.ts";
-import { OPERATIONS } from "../../store/operations.ts";
 import { type CommandResult, contextIn, type ExecutionContext } from "../command.ts";
 import { keyIdOf } from "../key-id.ts";
 import type { BlockedClients, PlannedWrite } from "../proposal.ts";

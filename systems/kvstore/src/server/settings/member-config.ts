@@ -6,7 +6,7 @@
  * 3. `startup`: the environment and flags, or the default.
  */
 import type { Logger } from "@coracle/pod";
-import { unlessDamaged } from "../../store/damage.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import { metadataNames } from "../../store/metadata.ts";
 import { configIn, readSetting, STAMPS } from "../../store/settings.ts";
 import type { Store } from "../../store/store.ts";

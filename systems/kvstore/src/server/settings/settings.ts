@@ -7,7 +7,7 @@ import { LeaseLogError } from "@coracle/lease-log/errors";
 import { messageOf } from "../../errors.ts";
 import type { Item } from "../../shards/settings/entry.ts";
 import { CONFIRM_MS, type SettingsSync, type SpreadOutcome } from "../../shards/settings/sync.ts";
-import { unlessDamaged } from "../../store/damage.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import { type MetadataKind, versionOf } from "../../store/metadata.ts";
 import { readSetting, STAMPS, textOfConfig } from "../../store/settings.ts";
 import { SETTINGS_VERSION } from "../../store/versions.ts";

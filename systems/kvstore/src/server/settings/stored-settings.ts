@@ -15,9 +15,9 @@ import {
   type Version,
 } from "../../shards/settings/entry.ts";
 import { firstBatch, type Index, type SettingsCopy } from "../../shards/settings/sync.ts";
-import { unlessDamaged } from "../../store/damage.ts";
-import type { Operation } from "../../store/entry.ts";
+import type { Operation } from "../../store/encoding/entry.ts";
 import type { Keyspace, ReadablePartsTable } from "../../store/keyspace.ts";
+import { unlessDamaged } from "../../store/lmdb/damage.ts";
 import { type MetadataChange, readMetadata } from "../../store/metadata.ts";
 import {
   hashOfText,

@@ -1,7 +1,7 @@
 /**
  * Runs slow writes, such as a DEL of 100,000 keys or a large union, off the event loop. Each member precomputes
- * ("prepares") their effects on a worker thread (store/prepared.ts), while it answers reads and renews the Lease. On
- * the primary that is also the write's dry run, before it is logged. A replica does it once the entry is committed.
+ * ("prepares") their effects on a worker thread (store/apply/prepared.ts), while it answers reads and renews the Lease.
+ * On the primary that is also the write's dry run, before it is logged. A replica does it once the entry is committed.
  */
 
 import { Worker } from "node:worker_threads";
@@ -12,12 +12,12 @@ import { KvStoreError } from "../../errors.ts";
 import type { Reply } from "../../reply.ts";
 import { WRITE_ENDED } from "../../reply-codes.ts";
 import type { RespVersion } from "../../resp/encode.ts";
+import { OPERATIONS } from "../../store/apply/operations.ts";
+import { type BaseState, isLongEntry } from "../../store/apply/prepared.ts";
 import type { DryRun } from "../../store/dry-run.ts";
-import { encodeEntry, encodeEntryInSteps, type Operation } from "../../store/entry.ts";
+import { encodeEntry, encodeEntryInSteps, type Operation } from "../../store/encoding/entry.ts";
+import { buffersOf, copyOfOverlay, type KeyspaceChanges } from "../../store/memtable/overlay.ts";
 import type { WorkLimits } from "../../store/meter.ts";
-import { OPERATIONS } from "../../store/operations.ts";
-import { buffersOf, copyOfOverlay, type KeyspaceChanges } from "../../store/overlay.ts";
-import { type BaseState, isLongEntry } from "../../store/prepared.ts";
 import type { Store } from "../../store/store.ts";
 import { inTurns, nextTurn } from "../../turns.ts";
 import { errorOf, type ThreadFailure } from "../thread-failure.ts";

@@ -3,7 +3,7 @@
 import { EMPTY, wordOf } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, type ReplyError, SYNTAX_ERROR } from "../../reply.ts";
-import { parseInteger, parseShort } from "../numbers.ts";
+import { parseInteger, parseShort } from "../encoding/numbers.ts";
 import { parseDecimal } from "./scores.ts";
 
 /** The arguments after the command's name. */

@@ -19,9 +19,9 @@
 import { Buffer } from "node:buffer";
 import { allocate, copyOf, EMPTY } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../bytes.ts";
+import { type Span, setUint48, spanOf, uint32At, uint48At, viewOf } from "../encoding/bytes.ts";
+import { Views } from "../encoding/views.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
-import { Views } from "../views.ts";
 import type { PartsReader } from "./parts.ts";
 import {
   compareItemAt,

@@ -5,7 +5,16 @@
 
 import { allocate, copyInto, EMPTY } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import { type Span, setUint32, setUint48, sizedLength, varintAt, varintEnd, viewOf, writeSized } from "../bytes.ts";
+import {
+  type Span,
+  setUint32,
+  setUint48,
+  sizedLength,
+  varintAt,
+  varintEnd,
+  viewOf,
+  writeSized,
+} from "../encoding/bytes.ts";
 import {
   CHILD_BYTES,
   type Child,

@@ -1,8 +1,9 @@
 /** The encoding name that Redis 7.4 would report for a value, and an estimate of its memory. */
+
+import { parseInteger } from "../encoding/numbers.ts";
+import { valueIn } from "../encoding/value.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { exemptFromMemoryLimit } from "../meter.ts";
-import { parseInteger } from "../numbers.ts";
-import { valueIn } from "../value.ts";
 import { decode, isPacked, isSplitString, typeOf } from "./head.ts";
 import { areIntegers } from "./integers.ts";
 import { readList } from "./list.ts";

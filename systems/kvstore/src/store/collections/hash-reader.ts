@@ -1,7 +1,8 @@
 /** Reads a hash without its expired fields. */
+
+import { MAX_TIME_MS } from "../encoding/value.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { exemptFromMemoryLimit, withTemporaryMemory } from "../meter.ts";
-import { MAX_TIME_MS } from "../value.ts";
 import { expiredKeys, packedTimeAt, packedTimes, unpackedExpiry } from "./fields/expiries.ts";
 import { type Head, headAt, isPacked } from "./head.ts";
 import { indexIn, type Member, membersIn, type ReadableMembers } from "./members.ts";

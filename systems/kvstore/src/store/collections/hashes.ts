@@ -3,8 +3,8 @@
 import { EMPTY, fromLatin1 } from "../../buffers.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, OK, type Reply, ReplyError, WOULD_OVERFLOW } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
+import { addFloats, parseInteger } from "../encoding/numbers.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { addFloats, parseInteger } from "../numbers.ts";
 import { type Args, at } from "./arguments.ts";
 import { openHash } from "./fields/hash.ts";
 

@@ -11,8 +11,7 @@
  */
 import { copyInto } from "../../buffers.ts";
 import { KvStoreError, WRONG_TYPE } from "../../errors.ts";
-import { setUint48, sizedLength, uint48At, writeSized } from "../bytes.ts";
-import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
+import { setUint48, sizedLength, uint48At, writeSized } from "../encoding/bytes.ts";
 import {
   collectionAt,
   collectionOf,
@@ -21,7 +20,8 @@ import {
   fieldTimesIn,
   isCollection,
   isCollectionAt,
-} from "../value.ts";
+} from "../encoding/value.ts";
+import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { itemAt, itemEnd } from "./runs.ts";
 
 /** These numbers are stored in every row and must never change. */

@@ -1,7 +1,7 @@
 /** Recognizes and compares set members that are canonical 64-bit integers, as text. */
 
-import { varintEnd } from "../bytes.ts";
-import { parseInteger } from "../numbers.ts";
+import { varintEnd } from "../encoding/bytes.ts";
+import { parseInteger } from "../encoding/numbers.ts";
 import { compareSpan, itemEnd } from "./runs.ts";
 
 const MINUS = 0x2d;

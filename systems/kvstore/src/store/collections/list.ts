@@ -1,8 +1,8 @@
 /** Stores a list: packed into the key's row (head.ts) while small, otherwise as a B+ tree (counted-btree.ts). */
 
 import { EMPTY } from "../../buffers.ts";
+import { Views } from "../encoding/views.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
-import { Views } from "../views.ts";
 import { upTo } from "./bounds.ts";
 import { CountedBTree } from "./counted-btree.ts";
 import { CountedBTreeReader, rootBytes, rootIn } from "./counted-btree-reader.ts";

@@ -10,12 +10,12 @@
  */
 import { createHash } from "node:crypto";
 import { allocate, copyInto, EMPTY, tailOf } from "../../buffers.ts";
-import { ByteReader, setUint32, sizedLength, uint32At, writeSized } from "../bytes.ts";
+import { ByteReader, setUint32, sizedLength, uint32At, writeSized } from "../encoding/bytes.ts";
+import { checksum } from "../encoding/row-checksum.ts";
+import type { FieldTimes } from "../encoding/value.ts";
 import type { Keyspace, ReadableKeyspace, Row } from "../keyspace.ts";
 import { ROW_STEPS } from "../layered-rows.ts";
 import { chargeSteps, expectSteps } from "../meter.ts";
-import { checksum } from "../row-checksum.ts";
-import type { FieldTimes } from "../value.ts";
 import { type CollectionType, type Head, headAt, headIn, isPacked, putHead } from "./head.ts";
 import { CollectionParts, newCollection, PartsReader, PREFIX_BYTES, partValueIn } from "./parts.ts";
 import { countItems, decodeRun, isItemAt, itemAt, itemEnd, itemOffset, spliceRun } from "./runs.ts";

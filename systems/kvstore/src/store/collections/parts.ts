@@ -11,10 +11,10 @@
 import { Buffer } from "node:buffer";
 import { allocate, copyInto, copyOf, EMPTY, tailOf } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import { type Span, setUint48, uint48At, uint48Bytes } from "../bytes.ts";
+import { type Span, setUint48, uint48At, uint48Bytes } from "../encoding/bytes.ts";
+import { NO_EXPIRY_TAG, valueIn } from "../encoding/value.ts";
 import type { PartsTable, RangeQuery, ReadablePartsTable, Row } from "../keyspace.ts";
 import { exemptFromMemoryLimit, OBJECT_BYTES } from "../meter.ts";
-import { NO_EXPIRY_TAG, valueIn } from "../value.ts";
 
 export const ID_BYTES = 6;
 /** The bytes before the key of a part in its table. */

@@ -1,8 +1,8 @@
 /** Internal write operations for importing an RDB dump, such as restoring a stream's consumers and pending entries. */
 import { OK, ReplyError } from "../../reply.ts";
 import type { Edit } from "../edit.ts";
+import { MAX_TIME_MS } from "../encoding/value.ts";
 import type { Keyspace } from "../keyspace.ts";
-import { MAX_TIME_MS } from "../value.ts";
 import { type Args, at, count, quoted, refusal } from "./arguments.ts";
 import { Groups, MAX_NAME_BYTES } from "./streams/groups.ts";
 import { idIn, noGroup } from "./streams/options.ts";

@@ -6,9 +6,9 @@
 import type { Buffer } from "node:buffer";
 import { allocate, copyRange, EMPTY } from "../../buffers.ts";
 import { INCONSISTENT_COLLECTION } from "../../errors.ts";
-import { type Span, sizedLength, varintAt, varintEnd, writeSized } from "../bytes.ts";
+import { type Span, sizedLength, varintAt, varintEnd, writeSized } from "../encoding/bytes.ts";
+import { Views } from "../encoding/views.ts";
 import { chargeMemory, chargeSteps, OBJECT_BYTES } from "../meter.ts";
-import { Views } from "../views.ts";
 
 /** A node's capacity: small enough to rewrite with every change, large enough to keep the tree flat. */
 const MAX_ENTRIES = 64;

@@ -5,7 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import { allocate } from "../../buffers.ts";
-import { setUint32, uint32At } from "../bytes.ts";
+import { setUint32, uint32At } from "../encoding/bytes.ts";
 
 const DECIMAL = /^[+-]?(\d+(?:\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 const INFINITE = /^([+-]?)inf(inity)?$/i;

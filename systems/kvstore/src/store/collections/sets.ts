@@ -3,8 +3,8 @@
 import { EMPTY } from "../../buffers.ts";
 import type { Reply } from "../../reply.ts";
 import { ReplySet } from "../../reply.ts";
-import { varintEnd } from "../bytes.ts";
 import { clearDestination, type Edit } from "../edit.ts";
+import { varintEnd } from "../encoding/bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { type Args, at, count } from "./arguments.ts";
 import { collectBounded } from "./bounds.ts";

@@ -6,7 +6,7 @@
 
 import { Buffer } from "node:buffer";
 import { allocate, compareBytes, copyInto, copyRange, EMPTY, tailOf } from "../../buffers.ts";
-import { varintEnd } from "../bytes.ts";
+import { varintEnd } from "../encoding/bytes.ts";
 import type { Keyspace, ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps, meteredCompare } from "../meter.ts";
 import { CountedBTree } from "./counted-btree.ts";

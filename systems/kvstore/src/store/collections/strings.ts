@@ -8,10 +8,10 @@
  * 2. Every piece but the last has `PIECE_BYTES`. The last may have zeros after the string's end.
  */
 import { allocate, copyRange, EMPTY } from "../../buffers.ts";
-import { type Span, viewOf } from "../bytes.ts";
+import { type Span, viewOf } from "../encoding/bytes.ts";
+import { isCollection, valueIn, valueLengthIn } from "../encoding/value.ts";
 import type { ReadableKeyspace, ReadablePartsTable } from "../keyspace.ts";
 import { chargeLoadedMemory } from "../meter.ts";
-import { isCollection, valueIn, valueLengthIn } from "../value.ts";
 import { decode, isSplitString, type UnpackedHead } from "./head.ts";
 import { PartsReader } from "./parts.ts";
 

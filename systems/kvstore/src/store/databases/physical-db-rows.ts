@@ -4,12 +4,12 @@
  */
 
 import { allocate, EMPTY, tailOf } from "../../buffers.ts";
-import { setUint48, uint48At } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { CollectionParts, isSystemRow } from "../collections/parts.ts";
+import { setUint48, uint48At } from "../encoding/bytes.ts";
+import { expiryIn } from "../encoding/value.ts";
 import { MAX_KEY_BYTES, type RangeQuery, type Row, withBounds } from "../keyspace.ts";
 import type { KeyRows, LayeredRows } from "../layered-rows.ts";
-import { expiryIn } from "../value.ts";
 import { TABLES } from "./directory.ts";
 
 const TABLE_AT = 6;

@@ -6,12 +6,13 @@
  * large collection. Physical database 0 is emptied at once, which loses the references to its large collections. So
  * those of all other databases carry a mark (`TABLES.spared`), and an unmarked one from before the flush is an orphan.
  */
-import { setUint48, uint48At } from "../bytes.ts";
+
 import { collectionIdIn } from "../collections/head.ts";
 import { CollectionParts, dispose, firstCollectionFrom, lastCollectionId } from "../collections/parts.ts";
+import { setUint48, uint48At } from "../encoding/bytes.ts";
+import { MAX_TIME_MS } from "../encoding/value.ts";
 import type { PartsTable } from "../keyspace.ts";
 import type { LayeredRows } from "../layered-rows.ts";
-import { MAX_TIME_MS } from "../value.ts";
 import { type DatabaseDirectory, MAIN_DB, TABLES } from "./directory.ts";
 import { physicalDbOf, rowKeyOf } from "./physical-db-rows.ts";
 

@@ -10,14 +10,17 @@
  */
 import { compareBytes, EMPTY, fromLatin1, latin1 } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
-import { expiringKeyIn, indexKey } from "../expiry-index.ts";
+import { CHECKSUM_BYTES } from "../encoding/row-checksum.ts";
+import { firstExpiryAt, firstExpiryIn } from "../encoding/value.ts";
 import { checkDataRow, fileKeyOf, keyOfRow } from "../integrity/row-checks.ts";
 import type { Row } from "../keyspace.ts";
-import type { ExpiringKey } from "../layer.ts";
-import { applyChanges, type DefersIndex } from "../lmdb-changes.ts";
-import type { LmdbFile, TableSet } from "../lmdb-file.ts";
-import type { LmdbTables } from "../lmdb-table.ts";
-import type { CommitTask, IndexTask } from "../lmdb-writer.ts";
+import { expiringKeyIn, indexKey } from "../lmdb/expiry-index.ts";
+import type { LmdbFile, TableSet } from "../lmdb/lmdb-file.ts";
+import type { LmdbTables } from "../lmdb/lmdb-table.ts";
+import { type UnindexedRange, withUnindexed } from "../lmdb/restore-state.ts";
+import { otherTableSet, TABLE_NAMES } from "../lmdb/table-names.ts";
+import type { ExpiringKey } from "../memtable/layer.ts";
+import { SortedRun } from "../memtable/sorted-run.ts";
 import {
   checkMetadata,
   isMetadataIntact,
@@ -25,11 +28,8 @@ import {
   replaceRestoreState,
   writeMetadata,
 } from "../meta-table.ts";
-import { type UnindexedRange, withUnindexed } from "../restore-state.ts";
-import { CHECKSUM_BYTES } from "../row-checksum.ts";
-import { SortedRun } from "../sorted-run.ts";
-import { otherTableSet, TABLE_NAMES } from "../table-names.ts";
-import { firstExpiryAt, firstExpiryIn } from "../value.ts";
+import { applyChanges, type DefersIndex } from "../writer/lmdb-changes.ts";
+import type { CommitTask, IndexTask } from "../writer/lmdb-writer.ts";
 
 /** Bounds the time of a window's scan, and with an eighth of it the memory of its entries. */
 const weightOf = (keyBytes: number, storedBytes: number): number => 8 * (keyBytes + 20) + storedBytes;

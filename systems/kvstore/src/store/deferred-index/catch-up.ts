@@ -4,12 +4,12 @@
  */
 import { memoryLimitBytes } from "@coracle/base/memory-limit";
 import type { KvStoreError } from "../../errors.ts";
-import type { StoreParts } from "../compaction.ts";
-import { renew } from "../lmdb-table.ts";
+import { renew } from "../lmdb/lmdb-table.ts";
+import type { StagedRestoreState, UnindexedRange } from "../lmdb/restore-state.ts";
+import { otherTableSet } from "../lmdb/table-names.ts";
 import { isMetadataIntact, readRestoreState } from "../meta-table.ts";
-import type { StagedRestoreState, UnindexedRange } from "../restore-state.ts";
-import { otherTableSet } from "../table-names.ts";
-import { maxTransactionPages } from "../transaction-size.ts";
+import type { StoreParts } from "../writer/compaction.ts";
+import { maxTransactionPages } from "../writer/transaction-size.ts";
 
 export const INDEX_LIMITS = {
   /** A smaller index costs little to rewrite. */

@@ -3,7 +3,7 @@
  * thread caches counts beside a copy of their sketch. Comparing with it is cheap, and nothing has to invalidate it.
  */
 import { allocate } from "../../buffers.ts";
-import { hashOf } from "../key-hash.ts";
+import { hashOf } from "../encoding/key-hash.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
 import { countDense, REGISTERS, VALUE_BITS } from "./dense.ts";

@@ -2,7 +2,7 @@
  * A HyperLogLog's dense form: after the header, 6 bits for each register, the lowest bits first. The loops take a
  * "group" of three bytes, and work on its four registers at once.
  */
-import { assemble, type Kernel } from "../kernel.ts";
+import { assemble, type Kernel } from "../encoding/kernel.ts";
 
 export const INDEX_BITS = 14;
 export const REGISTERS = 1 << INDEX_BITS;

@@ -2,10 +2,10 @@
 import { OK } from "../../reply.ts";
 import { lengthIn } from "../collections/strings.ts";
 import type { Edit } from "../edit.ts";
+import { expiryIn, storedValue } from "../encoding/value.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
 import { patchString } from "../strings/write.ts";
-import { expiryIn, storedValue } from "../value.ts";
 import { DENSE_BYTES, raiseRegister, registerAt } from "./dense.ts";
 import { type Register, registerOf } from "./hash.ts";
 import { denseCopyOf, isDense, PASS_STEPS, sketchIn, unionAt, writeHeader } from "./sketch.ts";

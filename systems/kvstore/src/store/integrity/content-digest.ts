@@ -7,11 +7,11 @@
 import type { PartDigest } from "@coracle/base/integrity";
 import type { PageRow } from "@coracle/base/lmdb";
 import { EMPTY } from "../../buffers.ts";
-import type { LmdbFile, PerTable } from "../lmdb-file.ts";
+import type { LmdbFile, PerTable } from "../lmdb/lmdb-file.ts";
+import { partsOf, TABLE_NAMES, type TableSet } from "../lmdb/table-names.ts";
 import type { Memtables } from "../lmdb-layers.ts";
-import type { ChangedRow } from "../row-format.ts";
-import { rowsAfter } from "../row-sort.ts";
-import { partsOf, TABLE_NAMES, type TableSet } from "../table-names.ts";
+import type { ChangedRow } from "../memtable/row-format.ts";
+import { rowsAfter } from "../memtable/row-sort.ts";
 import { checkDataRow, fileKeyOf, keyOfRow } from "./row-checks.ts";
 import { RowHash } from "./row-hash.ts";
 

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { syncPath } from "@coracle/base/files";
 import { createPace, type Damage } from "@coracle/base/integrity";
 import { checkBeforeOpen } from "@coracle/base/lmdb";
-import { type LmdbFile, openLmdb } from "../lmdb-file.ts";
+import { type LmdbFile, openLmdb } from "../lmdb/lmdb-file.ts";
 import { checkMetadata, readPosition } from "../meta-table.ts";
 import { RowChecks } from "./row-checks.ts";
 import { checkExpiries } from "./scrub.ts";

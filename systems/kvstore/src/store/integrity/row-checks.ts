@@ -1,11 +1,11 @@
 /** Checks rows where they lie in their pages: in the data file, or in a copy on its way. */
 import type { PageRow, VisitRow } from "@coracle/base/lmdb";
-import { uint48At } from "../bytes.ts";
-import { INDEX_TIME_BYTES } from "../expiry-index.ts";
-import { KEY_PREFIX } from "../lmdb-rows.ts";
-import { CHECKSUM_BYTES, checksumOfRange, hasRightChecksum } from "../row-checksum.ts";
-import { ALL_TABLES, TABLE_NAMES } from "../table-names.ts";
-import { firstExpiryAt } from "../value.ts";
+import { uint48At } from "../encoding/bytes.ts";
+import { CHECKSUM_BYTES, checksumOfRange, hasRightChecksum } from "../encoding/row-checksum.ts";
+import { firstExpiryAt } from "../encoding/value.ts";
+import { INDEX_TIME_BYTES } from "../lmdb/expiry-index.ts";
+import { KEY_PREFIX } from "../lmdb/lmdb-rows.ts";
+import { ALL_TABLES, TABLE_NAMES } from "../lmdb/table-names.ts";
 
 const MALFORMED_KEY = "a row has a malformed key";
 export const WRONG_INDEX = "its expiry index disagrees with a row";

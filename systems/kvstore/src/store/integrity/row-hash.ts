@@ -1,8 +1,8 @@
 import { createHash, type Hash } from "node:crypto";
 import { type PageRow, RowBuffer } from "@coracle/base/lmdb";
 import { copyRange } from "../../buffers.ts";
-import { setUint32 } from "../bytes.ts";
-import { CHECKSUM_BYTES } from "../row-checksum.ts";
+import { setUint32 } from "../encoding/bytes.ts";
+import { CHECKSUM_BYTES } from "../encoding/row-checksum.ts";
 
 const JOINED_BYTES = 16 * 1024;
 

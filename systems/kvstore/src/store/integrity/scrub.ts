@@ -7,9 +7,9 @@ import { type Pace, partOf } from "@coracle/base/integrity";
 import { dataFileBytes, scrubLmdbFile } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { KvStoreError } from "../../errors.ts";
-import { corrupt } from "../damage.ts";
-import type { ExpiringKey } from "../layer.ts";
-import { type LmdbFile, partsOf, type TableSet } from "../lmdb-file.ts";
+import { corrupt } from "../lmdb/damage.ts";
+import { type LmdbFile, partsOf, type TableSet } from "../lmdb/lmdb-file.ts";
+import type { ExpiringKey } from "../memtable/layer.ts";
 import { checkMetadata, readPosition, readRestoreState } from "../meta-table.ts";
 import { RowChecks } from "./row-checks.ts";
 

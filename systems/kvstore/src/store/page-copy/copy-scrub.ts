@@ -3,9 +3,9 @@ import { PackedPages, type VisitRow } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { expectGarbage } from "../garbage.ts";
 import { RowChecks, WRONG_INDEX } from "../integrity/row-checks.ts";
+import { TABLE_NAMES } from "../lmdb/table-names.ts";
 import { isMetadataIntact, isRestoring, readPosition, readProgress, readRestoreState } from "../meta-table.ts";
 import { badSnapshot, MAX_FRAME_BYTES } from "../snapshot.ts";
-import { TABLE_NAMES } from "../table-names.ts";
 import { MetaRows } from "./meta-rows.ts";
 import { type CopyHeader, PieceReader, readHeader } from "./pieces.ts";
 

@@ -7,14 +7,14 @@
  */
 import { PageRow } from "@coracle/base/lmdb";
 import { EMPTY } from "../../buffers.ts";
-import { uint48At } from "../bytes.ts";
 import { collectionIdAt } from "../collections/head.ts";
 import { disposedIdIn } from "../collections/parts.ts";
 import type { DatabaseDirectory } from "../databases/directory.ts";
 import { physicalDbOf } from "../databases/physical-db-rows.ts";
+import { uint48At } from "../encoding/bytes.ts";
+import { withChecksum } from "../encoding/row-checksum.ts";
+import { firstExpiryAt, storedValue } from "../encoding/value.ts";
 import { keyOfRow } from "../integrity/row-checks.ts";
-import { withChecksum } from "../row-checksum.ts";
-import { firstExpiryAt, storedValue } from "../value.ts";
 
 /** Give it all keys, and then all parts, in order. It returns the row to keep in each one's place. */
 export class DeletedRows {

@@ -1,6 +1,6 @@
 import type { PageRow } from "@coracle/base/lmdb";
 import { keyOfRow } from "../integrity/row-checks.ts";
-import type { ReadableTable } from "../lmdb-file.ts";
+import type { ReadableTable } from "../lmdb/lmdb-file.ts";
 
 /** Far more than meta-table.ts writes. */
 const MAX_BYTES = 1024 * 1024;

@@ -10,8 +10,8 @@
 import { LMDB_FORMAT, PAGE_SIZES } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";
 import { crc32 } from "@node-rs/crc32";
+import { ALL_TABLES, TABLE_NAMES, type TableSet } from "../lmdb/table-names.ts";
 import { badSnapshot, otherVersion } from "../snapshot.ts";
-import { ALL_TABLES, TABLE_NAMES, type TableSet } from "../table-names.ts";
 
 /** The version of the stream, and the `snapshotFormat` of members that can install it. */
 export const PAGES_FORMAT = 1;

@@ -6,7 +6,7 @@ import { createReadStream } from "node:fs";
 import { constants, type FileHandle, mkdir, open, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { dataFileIn, FIRST_PACKED_PAGE } from "@coracle/base/lmdb";
-import { asDiskError } from "../disk-errors.ts";
+import { asDiskError } from "../lmdb/disk-errors.ts";
 import type { CopyScrub } from "./copy-scrub.ts";
 import { type CopyHeader, PIECE_BYTES, PieceWriter, readHeader } from "./pieces.ts";
 

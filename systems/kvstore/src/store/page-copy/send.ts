@@ -6,8 +6,8 @@ import { createPace } from "@coracle/base/integrity";
 import { type FileVersion, LMDB_FORMAT, PagePacker, type PageRow, type VisitRow } from "@coracle/base/lmdb";
 import { EMPTY } from "../../buffers.ts";
 import { KvStoreError } from "../../errors.ts";
-import { corrupt } from "../damage.ts";
 import { type DatabaseDirectory, DIRECTORY_KEY, directoryIn, FIRST_DIRECTORY } from "../databases/directory.ts";
+import { valueIn } from "../encoding/value.ts";
 import { expectGarbage } from "../garbage.ts";
 import {
   checkDataRow,
@@ -18,9 +18,9 @@ import {
   storedOfRow,
   WRONG_INDEX,
 } from "../integrity/row-checks.ts";
+import { corrupt } from "../lmdb/damage.ts";
+import { ALL_TABLES, otherTableSet, partsOf, TABLE_NAMES, type TableSet } from "../lmdb/table-names.ts";
 import { checkMetadata, isRestoring, readPosition, readProgress, readRestoreState, readTime } from "../meta-table.ts";
-import { ALL_TABLES, otherTableSet, partsOf, TABLE_NAMES, type TableSet } from "../table-names.ts";
-import { valueIn } from "../value.ts";
 import { DeletedRows } from "./deleted-rows.ts";
 import { MetaRows } from "./meta-rows.ts";
 import { type CopyHeader, PieceWriter } from "./pieces.ts";

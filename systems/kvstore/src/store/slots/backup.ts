@@ -12,7 +12,7 @@ import { collectionIdOf, ID_BYTES, isSystemRow } from "../collections/parts.ts";
 import { TABLES } from "../databases/directory.ts";
 import { keyIn, physicalDbOf } from "../databases/physical-db-rows.ts";
 import type { Row } from "../keyspace.ts";
-import { isSlotsRow } from "../slot-ownership.ts";
+import { isSlotsRow } from "../keyspaces/slot-ownership.ts";
 import { PAUSE, type SnapshotContent } from "../snapshot.ts";
 import { SLICE_BYTES, SLICE_ROWS } from "./copy.ts";
 

@@ -7,7 +7,7 @@
  */
 
 import { allocate, EMPTY } from "../../buffers.ts";
-import { ByteReader, sizedLength, writeSized } from "../bytes.ts";
+import { ByteReader, sizedLength, writeSized } from "../encoding/bytes.ts";
 
 /** These numbers are stored in logs and must never change. */
 export const ITEMS = {

@@ -7,7 +7,7 @@ import { EMPTY } from "../../buffers.ts";
 import { applyChange, type RecordChange } from "../../shards/record.ts";
 import { hasSplitStrings } from "../format-mark.ts";
 import { expectGarbage } from "../garbage.ts";
-import type { SlotOwnership } from "../slot-ownership.ts";
+import type { SlotOwnership } from "../keyspaces/slot-ownership.ts";
 import { SlotImport } from "./import.ts";
 
 /** Arguments: the change as JSON, and its batch, if it has one. Answers 1 if the change was applied, else 0. */

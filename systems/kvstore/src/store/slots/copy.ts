@@ -8,12 +8,12 @@
 import { fromLatin1, latin1 } from "../../buffers.ts";
 import type { RowSource } from "../../shards/sender.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
-import { uint48Bytes } from "../bytes.ts";
 import { collectionIdIn } from "../collections/head.ts";
 import { collectionIdOf, ID_BYTES } from "../collections/parts.ts";
+import { uint48Bytes } from "../encoding/bytes.ts";
 import { expectGarbage } from "../garbage.ts";
+import type { SlotOwnership } from "../keyspaces/slot-ownership.ts";
 import { type MetadataKind, versionOf, walkMetadata } from "../metadata.ts";
-import type { SlotOwnership } from "../slot-ownership.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 
 /** A slice of the scan ends after this many rows or bytes, including those of other slots. */

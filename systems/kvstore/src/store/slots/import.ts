@@ -5,10 +5,13 @@
 
 import { KvStoreError, newerVersion } from "../../errors.ts";
 import { type SlotRanges, slotOf, slotTable } from "../../shards/slot.ts";
-import { uint48Bytes } from "../bytes.ts";
 import { collectionIdIn, isSplitString, withPartsId } from "../collections/head.ts";
 import { CollectionParts, newCollection } from "../collections/parts.ts";
+import { uint48Bytes } from "../encoding/bytes.ts";
+import { MAX_HEADER_BYTES } from "../encoding/value.ts";
 import { markSplitStrings } from "../format-mark.ts";
+import { PIECES, type SlotOwnership } from "../keyspaces/slot-ownership.ts";
+import { rowBytes } from "../memtable/size-counter.ts";
 import {
   METADATA_EDITS,
   type MetadataChange,
@@ -18,9 +21,6 @@ import {
   walkMetadata,
 } from "../metadata.ts";
 import { isStamped } from "../settings.ts";
-import { rowBytes } from "../size-counter.ts";
-import { PIECES, type SlotOwnership } from "../slot-ownership.ts";
-import { MAX_HEADER_BYTES } from "../value.ts";
 import { IS_JOINED, ITEMS, itemsIn } from "./batch.ts";
 
 export class SlotImport {

@@ -3,7 +3,7 @@
  * the log gets only their names.
  */
 import type { LeftoverScan } from "../../shards/mover.ts";
-import type { SlotOwnership } from "../slot-ownership.ts";
+import type { SlotOwnership } from "../keyspaces/slot-ownership.ts";
 import { BatchWriter, ITEMS } from "./batch.ts";
 import { SLICE_ROWS } from "./copy.ts";
 

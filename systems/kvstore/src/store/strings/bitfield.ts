@@ -5,9 +5,9 @@ import { WRONG_TYPE } from "../../errors.ts";
 import { type Reply, SYNTAX_ERROR } from "../../reply.ts";
 import { type Args, at, keyword, refusal } from "../collections/arguments.ts";
 import { copyString, isString, lengthIn, peek } from "../collections/strings.ts";
+import { parseInteger } from "../encoding/numbers.ts";
 import type { Keyspace, ReadableKeyspace, ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
-import { parseInteger } from "../numbers.ts";
 import { type Patch, patchString } from "./write.ts";
 
 /** The size limit of a string, in bits. */

@@ -1,9 +1,9 @@
 /** Counts, finds and combines the bits of strings, a piece at a time. The first bit is the highest of the first byte. */
 import { SYNTAX_ERROR } from "../../reply.ts";
-import type { Span } from "../bytes.ts";
 import { keyword, refusal } from "../collections/arguments.ts";
 import { byteIn, copyString, lengthIn, PIECE_BYTES, peek, spanAt } from "../collections/strings.ts";
 import type { Edit } from "../edit.ts";
+import type { Span } from "../encoding/bytes.ts";
 import type { ReadablePartsTable } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
 import { onesInByte, onesInSpan } from "./popcount.ts";

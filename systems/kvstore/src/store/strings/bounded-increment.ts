@@ -4,10 +4,10 @@ import { NOT_A_FLOAT, NOT_AN_INTEGER, type Reply, ReplyDouble } from "../../repl
 import { type Args, at, integer, MAX_LONG, refusal } from "../collections/arguments.ts";
 import { PIECE_BYTES, rangeIn } from "../collections/strings.ts";
 import { type Edit, reportAs } from "../edit.ts";
+import * as longDouble from "../encoding/long-double.ts";
+import { parseInteger } from "../encoding/numbers.ts";
+import { expiryIn, storedValue } from "../encoding/value.ts";
 import type { Keyspace } from "../keyspace.ts";
-import * as longDouble from "../long-double.ts";
-import { parseInteger } from "../numbers.ts";
-import { expiryIn, storedValue } from "../value.ts";
 
 /** `add` and `subtract` are undefined if the type can't hold the result. */
 export interface Arithmetic<T> {

@@ -5,9 +5,9 @@ import { OK } from "../../reply.ts";
 import { at, keyword, refusal } from "../collections/arguments.ts";
 import { isString, lengthIn, peek, stringIn } from "../collections/strings.ts";
 import { type Edit, reportAs } from "../edit.ts";
+import { expiryIn, withExpiry } from "../encoding/value.ts";
 import type { Keyspace, ReadablePartsTable } from "../keyspace.ts";
 import { withTemporaryMemory } from "../meter.ts";
-import { expiryIn, withExpiry } from "../value.ts";
 import { putString } from "./write.ts";
 
 const DIGEST_LENGTH = 16;

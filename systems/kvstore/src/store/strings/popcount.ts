@@ -1,6 +1,6 @@
 /** Counts set bits with the processor's own instruction. The best JavaScript takes several times as long. */
-import type { Span } from "../bytes.ts";
-import { assemble, type Kernel } from "../kernel.ts";
+import type { Span } from "../encoding/bytes.ts";
+import { assemble, type Kernel } from "../encoding/kernel.ts";
 
 const BLOCK_BYTES = 32;
 

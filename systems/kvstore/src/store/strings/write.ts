@@ -4,7 +4,6 @@
  * data, all strings stay whole, as earlier versions write them.
  */
 import { copyInto, copyRange, EMPTY } from "../../buffers.ts";
-import { viewOf } from "../bytes.ts";
 import { encode, type UnpackedHead } from "../collections/head.ts";
 import { CollectionParts, newCollection } from "../collections/parts.ts";
 import {
@@ -17,10 +16,11 @@ import {
   splitHeadIn,
 } from "../collections/strings.ts";
 import { DIGESTED_PER_STEP, digestOf } from "../digest.ts";
+import { viewOf } from "../encoding/bytes.ts";
+import { expiryIn, storedPadded, valueIn, withExpiry } from "../encoding/value.ts";
 import { hasSplitStrings, markSplitStrings } from "../format-mark.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { chargeSteps } from "../meter.ts";
-import { expiryIn, storedPadded, valueIn, withExpiry } from "../value.ts";
 
 /** A longer string is split by a write that would otherwise copy it, such as APPEND. */
 export const MAX_COPIED_BYTES = 4096;

@@ -5,10 +5,10 @@
  *
  *     0 (48 bit) | 10 | db (48 bit)          all, withoutExpiry (48 bit each)
  */
-import { setUint48, uint48At } from "../../bytes.ts";
+import { setUint48, uint48At } from "../../encoding/bytes.ts";
+import { expiryIn, hasFieldTimes } from "../../encoding/value.ts";
 import { markShardsFormat } from "../../format-mark.ts";
 import type { PartsTable, ReadablePartsTable } from "../../keyspace.ts";
-import { expiryIn, hasFieldTimes } from "../../value.ts";
 import { CollectionParts, PartsReader } from "../parts.ts";
 
 const TABLE = 10;

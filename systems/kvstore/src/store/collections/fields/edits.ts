@@ -1,8 +1,8 @@
 /** Commands that change when the fields of a hash expire. Times to live count from the time of the log's entry. */
 
 import type { Edit } from "../../edit.ts";
+import { parseShort } from "../../encoding/numbers.ts";
 import type { CurrentOperation, Keyspace } from "../../keyspace.ts";
-import { parseShort } from "../../numbers.ts";
 import { type Args, at, integer, integerFrom, keyword, refusal } from "../arguments.ts";
 import { type ExpiringHash, openExpiringHash } from "./hash.ts";
 

@@ -13,7 +13,7 @@
  */
 
 import { allocate } from "../../../buffers.ts";
-import { setUint48, uint48At, uint48Bytes } from "../../bytes.ts";
+import { setUint48, uint48At, uint48Bytes } from "../../encoding/bytes.ts";
 import type { ReadablePartsTable } from "../../keyspace.ts";
 import { type Head, isPacked } from "../head.ts";
 import { indexIn, type Members, memberIdOf, pairsIn } from "../members.ts";

@@ -3,8 +3,9 @@
  * until the background operation `reap` deletes it or a command overwrites it. So no command has to clean up, and no
  * reply depends on the progress of `reap`.
  */
+
+import { MAX_TIME_MS } from "../../encoding/value.ts";
 import type { Keyspace } from "../../keyspace.ts";
-import { MAX_TIME_MS } from "../../value.ts";
 import { Members, type PackingLimits } from "../members.ts";
 import { type Expiries, expiriesOf, PackedExpiries } from "./expiries.ts";
 

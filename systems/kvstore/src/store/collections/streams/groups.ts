@@ -9,7 +9,7 @@
  */
 
 import { allocate, concat, copyOf, tailOf } from "../../../buffers.ts";
-import { sizedLength, writeSized } from "../../bytes.ts";
+import { sizedLength, writeSized } from "../../encoding/bytes.ts";
 import { MAX_LONG } from "../arguments.ts";
 import type { CollectionParts, PartsReader } from "../parts.ts";
 import { ID_BYTES, type Id, idBytes, idIn, LAST_ID } from "./ids.ts";

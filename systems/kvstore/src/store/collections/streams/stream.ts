@@ -4,7 +4,7 @@
  */
 
 import { allocate, copyOf, copyRange } from "../../../buffers.ts";
-import { setUint48, uint48At } from "../../bytes.ts";
+import { setUint48, uint48At } from "../../encoding/bytes.ts";
 import type { Keyspace, ReadableKeyspace, Row } from "../../keyspace.ts";
 import { withTemporaryMemory } from "../../meter.ts";
 import { headIn, isPacked, putHead, type UnpackedHead } from "../head.ts";
