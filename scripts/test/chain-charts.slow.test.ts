@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { readManifests } from "../../packages/cli/src/manifests.ts";
+import { readManifests } from "../../packages/cli/src/objects/manifests.ts";
 
 const run = promisify(execFile);
 const namespaces = { blockchain: "blockchain", mezo: "default", mojave: "1sixtech" };

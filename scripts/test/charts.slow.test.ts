@@ -10,7 +10,7 @@ import { parseAllDocuments } from "yaml";
 import { parseDestination } from "../../packages/backup/src/destination/url.ts";
 import { parseTime } from "../../packages/backup/src/parse-time.ts";
 import { checkSchedule, parseRetention } from "../../packages/backup/src/settings.ts";
-import { readManifests } from "../../packages/cli/src/manifests.ts";
+import { readManifests } from "../../packages/cli/src/objects/manifests.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: objects of many kinds, looked at here and there
 type Manifest = any;

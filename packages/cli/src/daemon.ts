@@ -6,13 +6,13 @@ import { writeErr } from "@coracle/base/terminal";
 import { type Cluster, type ClusterOptions, startCluster } from "@coracle/cluster";
 import { identityOf } from "@coracle/cluster/identity";
 import { buildPackage } from "./build-on-demand.ts";
-import { readClusterConfig } from "./cluster-config.ts";
-import type { StartOptions } from "./daemon-control.ts";
-import type { SavedDaemon } from "./daemon-record.ts";
+import { readClusterConfig } from "./cluster/cluster-config.ts";
+import type { StartOptions } from "./cluster/daemon-control.ts";
+import type { SavedDaemon } from "./cluster/daemon-record.ts";
+import { watchSettings } from "./cluster/settings-watch.ts";
 import { LazyListener } from "./dashboard/lazy-listener.ts";
 import { FOLDER_IN_USE } from "./errors.ts";
 import { coracleHome, type Home, programsRoot } from "./home.ts";
-import { watchSettings } from "./settings-watch.ts";
 
 async function run(home: Home, options: StartOptions): Promise<void> {
   // Handle the signals from the beginning until the end. By default, a signal would end this process at once and leave

@@ -2,11 +2,17 @@
 
 import { nameOr } from "@coracle/base/quote";
 import type { KubeObject } from "@coracle/kube";
-import { type DeployedObject, getCurrent, itemName, namespaceOf, type SystemDeployment } from "./deployment.ts";
+import {
+  type DeployedObject,
+  getCurrent,
+  itemName,
+  namespaceOf,
+  type SystemDeployment,
+} from "./deployment/deployment.ts";
 import { usageError } from "./errors.ts";
 import { installationOf, isLabelledFor, isOfNeighbour, titleOf } from "./installations/labels.ts";
 import { managerOf, RENDERED_CHART } from "./installations/manager.ts";
-import { ignoring } from "./objects.ts";
+import { ignoring } from "./objects/objects.ts";
 
 /** Others may well provide these, and they outlast an uninstalled release. */
 const PROVIDED_KINDS = new Set(["Namespace", "Secret", "PersistentVolumeClaim"]);

@@ -8,8 +8,8 @@ import type { CommandDefinition, OptionValues } from "./commands/types.ts";
 import { usageError } from "./errors.ts";
 import { withTargetFlags } from "./hints.ts";
 import { coracleHome } from "./home.ts";
-import { namespaceOption, releaseOption, shellNamespace, shellRelease } from "./options.ts";
-import { createOutput } from "./output.ts";
+import { namespaceOption, releaseOption, shellNamespace, shellRelease } from "./terminal/options.ts";
+import { createOutput } from "./terminal/output.ts";
 import { VERSION } from "./version.ts";
 
 const groups: Readonly<Record<string, string>> = {
@@ -98,7 +98,7 @@ async function releaseFor(name: string | undefined, options: OptionValues): Prom
   const flag = releaseOption(options.release);
   const release = flag ?? (options.context === undefined ? shellRelease() : undefined);
   if (release === undefined || name === undefined) return release;
-  const { findSystem, systemNames } = await import("./systems.ts");
+  const { findSystem, systemNames } = await import("./deployment/systems.ts");
   const names = await systemNames();
   if (names.includes(name)) return release;
   if (flag === undefined || (await findSystem(name)).chart) return flag;

@@ -1,4 +1,4 @@
-import type { SystemDeployment } from "./deployment.ts";
+import type { SystemDeployment } from "./deployment/deployment.ts";
 import { podSpecOf } from "./doctor/pod-spec.ts";
 import { OUR_IMAGES } from "./doctor/public-images.ts";
 

@@ -2,9 +2,9 @@
 import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, PodSpec } from "kubernetes-types/core/v1.js";
-import { getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment.ts";
+import { getCurrent, ofKind, podsOf, type SystemDeployment } from "./deployment/deployment.ts";
 import { CliError } from "./errors.ts";
-import { ignoring } from "./objects.ts";
+import { ignoring } from "./objects/objects.ts";
 
 export interface Release {
   /** Such as `0.2.0`. For an image without a tag, its digest or `latest`. */

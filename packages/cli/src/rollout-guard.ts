@@ -10,10 +10,10 @@ import {
 } from "@coracle/kube";
 import { shardOfStatefulSet } from "@coracle/kube/shards";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
-import { namespaceOf, objectsOf, ofKind, planDeployment, type SystemDeployment } from "./deployment.ts";
+import { namespaceOf, objectsOf, ofKind, planDeployment, type SystemDeployment } from "./deployment/deployment.ts";
 import { podSpecOf } from "./doctor/pod-spec.ts";
 import { guardName } from "./installations/labels.ts";
-import { readManifests } from "./manifests.ts";
+import { readManifests } from "./objects/manifests.ts";
 import { parseImage } from "./releases.ts";
 
 export async function withRolloutGuard(deployment: SystemDeployment): Promise<SystemDeployment> {

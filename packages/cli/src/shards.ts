@@ -4,9 +4,9 @@ import { ifFound, resources } from "@coracle/kube";
 import { laterStatefulSets, readShards, type ShardsReport, statefulSetOfShard } from "@coracle/kube/shards";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { ConfigMap, Pod } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, ofKind, type SystemDeployment } from "./deployment.ts";
-import { table } from "./format-table.ts";
-import type { Manifest } from "./manifests.ts";
+import { type DeployedObject, ofKind, type SystemDeployment } from "./deployment/deployment.ts";
+import type { Manifest } from "./objects/manifests.ts";
+import { table } from "./terminal/format-table.ts";
 
 /** Undefined if there are no shards, and nothing is wrong with the settings for them. */
 export async function shardsOf(

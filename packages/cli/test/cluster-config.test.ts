@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
-import { readClusterConfig } from "../src/cluster-config.ts";
+import { readClusterConfig } from "../src/cluster/cluster-config.ts";
 import { tempDir } from "./temp-dir.ts";
 
 let path: string;

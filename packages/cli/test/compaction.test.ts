@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { compactionText } from "../src/commands/compact.ts";
-import { compactMember } from "../src/compaction.ts";
-import { findSystem, systemNames } from "../src/systems.ts";
+import { compactMember } from "../src/connection/compaction.ts";
+import { findSystem, systemNames } from "../src/deployment/systems.ts";
 
 const outcome = { beforeBytes: 2 ** 30, afterBytes: 2 ** 28, durationMs: 1500 };
 const copying = { id: "a", progress: { phase: "copying", rows: 1, totalRows: 4 } };

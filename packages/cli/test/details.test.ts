@@ -1,7 +1,7 @@
 /** Details of pods that serve them over HTTP. */
 import { KubeError } from "@coracle/kube";
 import { expect, it, vi } from "vitest";
-import { detailsOf } from "../src/details.ts";
+import { detailsOf } from "../src/connection/details.ts";
 
 const rule = { command: ["status"], httpGet: { port: "health", path: "/status" }, columns: {} };
 const pod = {

@@ -1,6 +1,6 @@
 import type { ContainerStatus } from "kubernetes-types/core/v1.js";
 import { expect, it } from "vitest";
-import { runsToShow } from "../src/diagnose.ts";
+import { runsToShow } from "../src/readiness/diagnose.ts";
 
 const crashed = { terminated: { exitCode: 1 } };
 

@@ -5,14 +5,14 @@ import { quantity, resources } from "@coracle/kube";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { applyRules } from "../src/commands/doctor.ts";
-import type { DeployedObject } from "../src/deployment.ts";
+import type { DeployedObject } from "../src/deployment/deployment.ts";
+import { findSystem, systemNames } from "../src/deployment/systems.ts";
 import { inspectCapacity, inspectImages } from "../src/doctor/cluster-facts.ts";
 import { clusterRules } from "../src/doctor/cluster-rules.ts";
 import { machineRules } from "../src/doctor/machine-rules.ts";
 import type { ClusterFacts, MachineFacts, SystemFacts } from "../src/doctor/types.ts";
 import { totalRequests } from "../src/doctor/workload-rules.ts";
-import { readManifests } from "../src/manifests.ts";
-import { findSystem, systemNames } from "../src/systems.ts";
+import { readManifests } from "../src/objects/manifests.ts";
 
 const item = (kind: string, spec: object): DeployedObject =>
   ({

@@ -1,8 +1,8 @@
 import { faultNames, isScenarioPlugin } from "@coracle/drill";
 import { expect, it } from "vitest";
 import { commands } from "../src/commands/commands.ts";
-import { drillPluginOf } from "../src/drill-plugin.ts";
-import { findSystem } from "../src/systems.ts";
+import { drillPluginOf } from "../src/deployment/drill-plugin.ts";
+import { findSystem } from "../src/deployment/systems.ts";
 
 const drill = commands.find(({ usage }) => usage.startsWith("drill "));
 const description = drill?.options?.find(({ flags }) => flags.startsWith("--fault"))?.description ?? "";

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { withJunit } from "../src/drill-junit.ts";
+import { withJunit } from "../src/drill/drill-junit.ts";
 
 it("the JUnit file has an error while the drill runs, and then the reason why it failed", async () => {
   const folder = await mkdtemp(join(tmpdir(), "coracle-junit-"));

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createProgressFormatter } from "../src/drill-progress.ts";
+import { createProgressFormatter } from "../src/drill/drill-progress.ts";
 
 const slice = (atMs, writes) => ({ atMs, reads: 1, writes, failures: 0 });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { drillSettings, optionsToRepeat } from "../src/commands/drill-options.ts";
 import { whyShared } from "../src/failure/manifests.ts";
 import { Redaction, withNewSecrets } from "../src/failure/secrets.ts";
-import type { Manifest } from "../src/manifests.ts";
+import type { Manifest } from "../src/objects/manifests.ts";
 
 const object = (kind: string, name: string, rest: object) => ({ apiVersion: "v1", kind, metadata: { name }, ...rest });
 const workload = (spec: object): Manifest => object("StatefulSet", "db", { spec: { template: { spec } } });

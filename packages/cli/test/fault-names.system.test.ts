@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { drillName, kindOf } from "../src/fault-names.ts";
+import { drillName, kindOf } from "../src/faults/fault-names.ts";
 
 it("coracle fault and coracle drill accept each other's names for faults", () => {
   expect(kindOf("disk-slow")).toEqual({ kind: "fsync-delay", settings: { delayMs: 300 } });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { readSettings } from "../src/fault-settings.ts";
+import { readSettings } from "../src/faults/fault-settings.ts";
 
 it("a fault's settings are parsed into the types that the fault table declares", () => {
   expect(

@@ -3,8 +3,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { drillPluginOf, startupAdvice } from "../src/drill-plugin.ts";
-import { findSystem, type System } from "../src/systems.ts";
+import { drillPluginOf, startupAdvice } from "../src/deployment/drill-plugin.ts";
+import { findSystem, type System } from "../src/deployment/systems.ts";
 import { tempDir } from "./temp-dir.ts";
 
 const workload = (kind: string, name: string, ...ports: number[]) => {

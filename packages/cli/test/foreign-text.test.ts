@@ -6,8 +6,8 @@ import { annotateCommand } from "../../lease-log/src/core/in-sync-record.ts";
 import { isPayment } from "../src/commands/bridge.ts";
 import { salvageCommands } from "../src/integrity/lost-majority.ts";
 import { dataLines, dataStatusOf } from "../src/integrity/status.ts";
-import { createOutput } from "../src/output.ts";
 import { refuseOverwrite } from "../src/ownership.ts";
+import { createOutput } from "../src/terminal/output.ts";
 
 const FOREIGN = ["a; echo foreign", "$(echo foreign)", "--server=foreign", "a\nforeign"];
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { folderOf } from "../src/generated-manifests.ts";
+import { folderOf } from "../src/deployment/generated-manifests.ts";
+import type { System } from "../src/deployment/systems.ts";
 import type { Home } from "../src/home.ts";
-import type { System } from "../src/systems.ts";
 
 it("generated keys are stored in a separate folder for each kubeconfig context", () => {
   const home = { dir: "/home" } as Home;

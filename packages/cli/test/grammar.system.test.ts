@@ -6,8 +6,8 @@ import { describe, expect, it } from "vitest";
 import { commands } from "../src/commands/commands.ts";
 import { completionScript } from "../src/commands/completion.ts";
 import { SYSTEMS, TASKS } from "../src/commands/help-sections.ts";
+import { systemNames } from "../src/deployment/systems.ts";
 import { createProgram } from "../src/program.ts";
-import { systemNames } from "../src/systems.ts";
 
 it("the help has each command under a task, and lists all systems", async () => {
   const names = new Set(commands.map(({ usage }) => usage.split(" ")[0]));

@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { ruleApplies } from "../src/deployment/shell-rule.ts";
 import { aligned, coracleCommand, kubectlCommand } from "../src/hints.ts";
 import { coracleHome, workspaceRoot } from "../src/home.ts";
-import { listens } from "../src/listeners.ts";
-import { ruleApplies } from "../src/shell-rule.ts";
+import { listens } from "../src/readiness/listeners.ts";
 
 const own = coracleHome({});
 const other = coracleHome({ CORACLE_HOME: "/my data/c" });

@@ -2,7 +2,7 @@ import { closeSync } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { openHome } from "../src/home-folder.ts";
+import { openHome } from "../src/cluster/home-folder.ts";
 import { tempDir } from "./temp-dir.ts";
 
 let base = "";

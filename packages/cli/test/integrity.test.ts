@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { assess } from "../../base/src/integrity/assess.ts";
 import { verificationText } from "../src/commands/verify.ts";
-import { dataPodsOf } from "../src/data-pods.ts";
+import { dataPodsOf } from "../src/connection/data-pods.ts";
 import { dataLines, dataReason } from "../src/integrity/status.ts";
-import { whyNotReady } from "../src/why-not-ready.ts";
+import { whyNotReady } from "../src/readiness/why-not-ready.ts";
 
 const pod = (name, kind, { phase = "Running", volumes = [{ persistentVolumeClaim: {} }] } = {}) => ({
   metadata: { name, ownerReferences: [{ kind }] },

@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { readManifests } from "../src/manifests.ts";
-import { inApplyOrder } from "../src/order.ts";
+import { readManifests } from "../src/objects/manifests.ts";
+import { inApplyOrder } from "../src/objects/order.ts";
 import { tempDir } from "./temp-dir.ts";
 
 let dir: string;

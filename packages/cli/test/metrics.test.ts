@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
-import { metricsOf, metricWarningsOf } from "../src/metrics.ts";
+import { metricsOf, metricWarningsOf } from "../src/connection/metrics.ts";
 
 const pod = (name, probe) => ({
   metadata: { name, namespace: "shop" },

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { readManifests } from "../src/manifests.ts";
+import { findSystem, systemNames } from "../src/deployment/systems.ts";
 import { moveManifest } from "../src/namespaces/move.ts";
-import { namespaceOption } from "../src/options.ts";
-import { findSystem, systemNames } from "../src/systems.ts";
+import { readManifests } from "../src/objects/manifests.ts";
+import { namespaceOption } from "../src/terminal/options.ts";
 
 const moved = (kind: string, content: object, isNamespaced = true) =>
   moveManifest({ kind, metadata: { name: "db" }, ...content }, { from: "default", to: "shop" }, isNamespaced);

@@ -1,7 +1,7 @@
 /** Tests what `coracle up` notices about manifests that were written for pods with a network of their own. */
 import { expect, it } from "vitest";
 import { lowPorts } from "../src/doctor/low-ports.ts";
-import { sharedSocket } from "../src/shared-socket.ts";
+import { sharedSocket } from "../src/readiness/shared-socket.ts";
 
 const object = (kind: string, name: string, spec: object) => ({ apiVersion: "v1", kind, metadata: { name }, spec });
 const containers = [{ ports: [{ containerPort: 80 }, { containerPort: 8080 }] }];

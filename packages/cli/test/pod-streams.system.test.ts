@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { PassThrough } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
 import { WebSocketServer } from "ws";
-import { pipeInPod, resultOf } from "../src/pod-streams.ts";
+import { pipeInPod, resultOf } from "../src/connection/pod-streams.ts";
 
 it("exec distinguishes a command that failed from one that did not start", () => {
   const failure = { status: "Failure", message: "not found" };

@@ -5,7 +5,7 @@ const [HIDE_CURSOR, SHOW_CURSOR] = ["\u001b[?25l", "\u001b[?25h"];
 
 it("Ctrl-C during a step on a terminal shows the cursor again, and exits with 130", () => {
   const program = `
-    import { runStep } from "${new URL("../dist/progress.js", import.meta.url)}";
+    import { runStep } from "${new URL("../dist/terminal/progress.js", import.meta.url)}";
     process.stdout.isTTY = process.stderr.isTTY = true;
     await runStep("Wait", () => new Promise(() => {
       setInterval(() => {}, 1000);
@@ -18,7 +18,7 @@ it("Ctrl-C during a step on a terminal shows the cursor again, and exits with 13
 
 it.each([true, false])("Ctrl-C prints the advice of the work that it interrupts (terminal: %s)", (isTerminal) => {
   const program = `
-    import { adviseOnInterrupt, runStep } from "${new URL("../dist/progress.js", import.meta.url)}";
+    import { adviseOnInterrupt, runStep } from "${new URL("../dist/terminal/progress.js", import.meta.url)}";
     process.stdout.isTTY = process.stderr.isTTY = ${isTerminal};
     await adviseOnInterrupt("Check again.", async () => {});
     await adviseOnInterrupt("Restore again.", () => runStep("Wait", () => new Promise(() => {
@@ -34,7 +34,7 @@ it.each([true, false])("Ctrl-C prints the advice of the work that it interrupts 
 
 it("progress stays out of piped output, even if stderr is a terminal", () => {
   const program = `
-    import { runStep } from "${new URL("../dist/progress.js", import.meta.url)}";
+    import { runStep } from "${new URL("../dist/terminal/progress.js", import.meta.url)}";
     process.stderr.isTTY = true;
     console.log(await runStep("Count", async () => "{}"));`;
   const { stdout, stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", program], { encoding: "utf8" });

@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { connect } from "../src/connect.ts";
+import { connect } from "../src/connection/connect.ts";
 import { coracleHome } from "../src/home.ts";
-import { resourceFinder } from "../src/resources.ts";
+import { resourceFinder } from "../src/objects/resources.ts";
 
 const folder = tempDir(beforeEach, afterEach);
 

@@ -2,8 +2,8 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
 import { describe, expect, it, vi } from "vitest";
-import { podsOf } from "../src/deployment.ts";
-import { selectedLabels } from "../src/objects.ts";
+import { podsOf } from "../src/deployment/deployment.ts";
+import { selectedLabels } from "../src/objects/objects.ts";
 import {
   optionalNote,
   podFatalReason,
@@ -11,7 +11,7 @@ import {
   servicePending,
   statesWithoutProbe,
   workloadPending,
-} from "../src/readiness.ts";
+} from "../src/readiness/readiness.ts";
 
 const set = (status: object, replicas = 3): StatefulSet =>
   ({ kind: "StatefulSet", metadata: { name: "db", generation: 2 }, spec: { replicas }, status }) as StatefulSet;

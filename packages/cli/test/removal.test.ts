@@ -1,9 +1,9 @@
 /** What `coracle down` does with the state of a chain that no chart lists. */
 import { expect, it } from "vitest";
-import { itemName } from "../src/deployment.ts";
-import { namedSystem } from "../src/named-system.ts";
+import { itemName } from "../src/deployment/deployment.ts";
+import { namedSystem } from "../src/deployment/named-system.ts";
+import { findSystem } from "../src/deployment/systems.ts";
 import { planRemoval } from "../src/removal/plan.ts";
-import { findSystem } from "../src/systems.ts";
 
 const object = (kind, name, metadata = {}) => ({ kind, metadata: { name, namespace: "apps", ...metadata } });
 const labelled = (system, name) => ({ labels: { "coracle.dev/system": system, "coracle.dev/installation": name } });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { rolloutWarnings } from "../src/rollout-status.ts";
+import { rolloutWarnings } from "../src/status/rollout-status.ts";
 
 const pod = (name: string, status = "True") => ({
   metadata: { name, uid: name, labels: { "controller-revision-hash": "old" } },

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { watchSettings } from "../src/settings-watch.ts";
+import { watchSettings } from "../src/cluster/settings-watch.ts";
 import { tempDir } from "./temp-dir.ts";
 
 it("changed images in config.yaml apply at once; other changes and errors are reported", async () => {

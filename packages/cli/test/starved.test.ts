@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { dataStatusOf } from "../src/integrity/status.ts";
-import { starvedWarnings } from "../src/starved.ts";
+import { starvedWarnings } from "../src/status/starved.ts";
 
 it("status names the members that wait for a core most of the time, and no others", async () => {
   const reports = [{ cpuWaitShare: 0.2 }, { cpuWaitShare: 0.87 }, {}];

@@ -6,8 +6,8 @@ import { identityOf } from "@coracle/cluster/identity";
 import { resources } from "@coracle/kube";
 import { expect, it, onTestFinished } from "vitest";
 import { status } from "../src/commands/status.ts";
-import { connect } from "../src/connect.ts";
-import { inject } from "../src/faults.ts";
+import { connect } from "../src/connection/connect.ts";
+import { inject } from "../src/faults/faults.ts";
 import { coracleHome } from "../src/home.ts";
 import { tempDir } from "./temp-dir.ts";
 

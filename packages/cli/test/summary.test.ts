@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { canSparePod, summaryText, usableHints, worstBridgeHealth } from "../src/summary.ts";
+import { canSparePod, summaryText, usableHints, worstBridgeHealth } from "../src/status/summary.ts";
 
 const EMPTY = { system: "mojave", namespaces: ["x"], ready: 0, pods: [], addresses: [], tryNext: [], missing: [] };
 const POD = {

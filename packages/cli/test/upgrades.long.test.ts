@@ -16,11 +16,11 @@ import {
   ofKind,
   planDeployment,
   type SystemDeployment,
-} from "../src/deployment.ts";
+} from "../src/deployment/deployment.ts";
+import { findSystem } from "../src/deployment/systems.ts";
 import { podSpecOf } from "../src/doctor/pod-spec.ts";
 import { withoutPublicPulls } from "../src/pull-policy.ts";
 import { holdForNewGuard, withRolloutGuard } from "../src/rollout-guard.ts";
-import { findSystem } from "../src/systems.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: objects of many kinds, looked at here and there
 type Loose = any;

@@ -1,6 +1,6 @@
 import { KubeError, resources } from "@coracle/kube";
 import { expect, it, vi } from "vitest";
-import { missingParts, waitUntilServing } from "../src/wait.ts";
+import { missingParts, waitUntilServing } from "../src/readiness/wait.ts";
 
 const workload = (name: string, annotations = {}) => ({
   kind: "Deployment",

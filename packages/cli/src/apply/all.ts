@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isKubeError, nameOf } from "@coracle/kube";
-import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, ofKind, type SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { createNamespace } from "../namespaces/create.ts";
 import { dryRun, hasCrdInManifests } from "./dry-run.ts";

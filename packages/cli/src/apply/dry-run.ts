@@ -1,8 +1,8 @@
 /** Asks the API server whether it would accept a system's objects, without changing anything. */
 import { isKubeError, resources } from "@coracle/kube";
-import { definedResource } from "../definitions.ts";
-import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
+import { definedResource } from "../objects/definitions.ts";
 import { tryApply, tryCreateIn } from "./object.ts";
 
 /**

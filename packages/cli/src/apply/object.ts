@@ -1,9 +1,9 @@
 /** Applies one object with server-side apply, whichever tool has applied it before. */
 
 import { isKubeError, type KubeObject } from "@coracle/kube";
-import { type DeployedObject, getCurrent, type SystemDeployment } from "../deployment.ts";
-import type { Manifest } from "../manifests.ts";
-import { ignoring } from "../objects.ts";
+import { type DeployedObject, getCurrent, type SystemDeployment } from "../deployment/deployment.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 import { canHaveStaleFields, staleFields, staleTokenSetting, takenOver, withFieldsOf } from "./stale-fields.ts";
 
 const FIELD_MANAGER = "coracle";

@@ -5,7 +5,7 @@ import { defined } from "@coracle/base";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Container, PodTemplateSpec, Volume } from "kubernetes-types/core/v1.js";
 import { agentName } from "../installations/labels.ts";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 import { parseImage } from "../releases.ts";
 import { type AgentSettings, annotationsOf, CA_FILE, CA_PATH, MOUNT_PATH } from "./settings.ts";
 import { standbyObjects, withStandbyAccess } from "./standby-objects.ts";

@@ -2,12 +2,12 @@
 import type { AgentStatus, StandbyStatus } from "@coracle/backup/archive";
 import { isPodReady, nameOf, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { getFromPod } from "../connection/metrics.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
-import { getFromPod } from "../metrics.ts";
-import { ignoring } from "../objects.ts";
-import { whyNotReady } from "../why-not-ready.ts";
+import { ignoring } from "../objects/objects.ts";
+import { whyNotReady } from "../readiness/why-not-ready.ts";
 import { type AgentSettings, asSeenHere, settingsIn } from "./settings.ts";
 
 const HEALTH_PORT = 8080;

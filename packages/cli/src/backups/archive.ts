@@ -2,10 +2,10 @@
 
 import { type BackupSystem, parseIdentities } from "@coracle/backup/archive";
 import { readText } from "@coracle/base/text";
-import { backupModuleOf } from "../backup-context.ts";
+import { backupModuleOf } from "../deployment/backup-context.ts";
+import type { System } from "../deployment/systems.ts";
 import { CliError, usageError } from "../errors.ts";
-import { timeoutOption } from "../options.ts";
-import type { System } from "../systems.ts";
+import { timeoutOption } from "../terminal/options.ts";
 
 /** Which backup of a destination is meant, and the private keys that open it. */
 export interface Selection {

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { SystemDeployment } from "../deployment.ts";
+import type { SystemDeployment } from "../deployment/deployment.ts";
 import { askAgent, findAgent } from "./agent.ts";
 
 /** A working agent needs a second or two. One that fails must not hold up the command. */

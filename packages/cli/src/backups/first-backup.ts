@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { AgentStatus } from "@coracle/backup/archive";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
-import { type WaitOptions, waitUntilServing } from "../wait.ts";
+import { type WaitOptions, waitUntilServing } from "../readiness/wait.ts";
 import { askAgent } from "./agent.ts";
 import type { AgentPlan } from "./install.ts";
 import { type BackupStatus, statusFrom } from "./status.ts";

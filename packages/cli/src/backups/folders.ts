@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { columns } from "@coracle/base/cli";
-import { installationIn, ORIGIN_FILE } from "../backup-context.ts";
+import { installationIn, ORIGIN_FILE } from "../deployment/backup-context.ts";
+import type { System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
-import type { System } from "../systems.ts";
 
 export interface LocalBackup {
   readonly folder: string;

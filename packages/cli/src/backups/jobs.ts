@@ -13,11 +13,11 @@ import {
 } from "@coracle/kube";
 import type { CronJob, Job } from "kubernetes-types/batch/v1.js";
 import type { Container, PodSpec } from "kubernetes-types/core/v1.js";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
+import type { System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
-import { ignoring, readLog, trueCondition } from "../objects.ts";
-import type { System } from "../systems.ts";
-import { whyNotReady } from "../why-not-ready.ts";
+import { ignoring, readLog, trueCondition } from "../objects/objects.ts";
+import { whyNotReady } from "../readiness/why-not-ready.ts";
 
 export const cronJobs = resource<CronJob>("batch/v1", "cronjobs");
 const jobs = resource<Job>("batch/v1", "jobs");

@@ -10,13 +10,13 @@ import {
   storeOf,
   type Unsuited,
 } from "@coracle/backup/archive";
-import { backupModuleOf, originOf } from "../backup-context.ts";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { backupModuleOf, originOf } from "../deployment/backup-context.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { namingOf } from "../deployment/named-system.ts";
 import { CliError, usageError } from "../errors.ts";
 import type { ClusterRef } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { findLosses, refuseUnsafe } from "../losses/find.ts";
-import { namingOf } from "../named-system.ts";
 import { type Agent, askAgent, findAgent, readyPodOf } from "./agent.ts";
 import { fetchFromAgent, runInAgent } from "./agent-command.ts";
 import { backupSystemOf, type Selection, withinTimeout } from "./archive.ts";

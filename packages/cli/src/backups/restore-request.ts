@@ -2,10 +2,10 @@
 import { readdir, stat } from "node:fs/promises";
 import { isDestinationUrl, locateArchive, parseDestination, parseTime } from "@coracle/backup/archive";
 import { defined } from "@coracle/base";
+import type { System } from "../deployment/systems.ts";
 import { type CliError, usageError } from "../errors.ts";
 import type { Home } from "../home.ts";
-import { numberOption } from "../options.ts";
-import type { System } from "../systems.ts";
+import { numberOption } from "../terminal/options.ts";
 import { readIdentities, type Selection, transferTimeout } from "./archive.ts";
 import { existingPath } from "./folders.ts";
 

@@ -20,8 +20,8 @@ import {
 } from "@coracle/backup/archive";
 import { defined } from "@coracle/base";
 import { quoted } from "@coracle/base/quote";
+import type { System } from "../deployment/systems.ts";
 import { type CliError, usageError } from "../errors.ts";
-import type { System } from "../systems.ts";
 import { backupSystemOf, readKeyFile } from "./archive.ts";
 import { type Route, routeOf, withRoute } from "./route.ts";
 import { type AgentSettings, HOST_NAME, keysIn, MOUNT_URL, urlOf } from "./settings.ts";

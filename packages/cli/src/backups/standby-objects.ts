@@ -4,7 +4,7 @@ import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { CronJob } from "kubernetes-types/batch/v1.js";
 import type { EnvVar } from "kubernetes-types/core/v1.js";
 import { agentName, standbyKeyName } from "../installations/labels.ts";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 export const STANDBY_KEY_FIELD = "key";
 const MEMBER_VARIABLE = "STANDBY";

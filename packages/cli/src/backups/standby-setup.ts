@@ -14,8 +14,8 @@ import {
 import { defined, messageOf } from "@coracle/base";
 import { replaceFile } from "@coracle/base/files";
 import { quoted } from "@coracle/base/quote";
+import type { System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
-import type { System } from "../systems.ts";
 import { readKeyFile } from "./archive.ts";
 import { type Route, routeOf } from "./route.ts";
 import { type AgentSettings, keysIn, standbyUrlOf, urlOf } from "./settings.ts";

@@ -2,9 +2,9 @@
 
 import type { AgentStatus, SuccessionStatus } from "@coracle/backup/archive";
 import { formatBytes } from "@coracle/base";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { ageText } from "../integrity/status.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring } from "../objects/objects.ts";
 import { askAgent, findAgent } from "./agent.ts";
 import { cronJobs } from "./jobs.ts";
 import { type StandbyReport, standbyLines, standbyReportOf } from "./standby-status.ts";

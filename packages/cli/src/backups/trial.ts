@@ -1,7 +1,7 @@
 /** The CronJob of the trial restore. It has a pod of its own, so that the agent never has the private key. Pure. */
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { CronJob } from "kubernetes-types/batch/v1.js";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 const VOLUMES = ["scratch", "destination", "backup-ca"];
 

@@ -1,7 +1,7 @@
 import { isIPv4 } from "node:net";
-import { connectEmbedded } from "../connect.ts";
+import { connectEmbedded } from "../connection/connect.ts";
 import { CliError, usageError } from "../errors.ts";
-import { openAddress } from "../listeners.ts";
+import { openAddress } from "../readiness/listeners.ts";
 import type { CommandContext } from "./types.ts";
 
 /**

@@ -2,15 +2,15 @@
 
 import { writeErr } from "@coracle/base/terminal";
 import { isKubeError } from "@coracle/kube";
-import { backupContextOf } from "../backup-context.ts";
 import type { RunStep } from "../backups/restore-plan.ts";
-import { getCurrent, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { backupContextOf } from "../deployment/backup-context.ts";
+import { getCurrent, namespaceOf, ofKind, type SystemDeployment } from "../deployment/deployment.ts";
+import { findSystem, type System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
-import { timeoutOption } from "../options.ts";
-import { runStep } from "../progress.ts";
-import { findSystem, type System } from "../systems.ts";
+import { timeoutOption } from "../terminal/options.ts";
+import { runStep } from "../terminal/progress.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function findSystemWithBackups(name: string): Promise<System> {

@@ -1,21 +1,21 @@
 /** `coracle backup`: by the system's module or by a Job from its CronJob, and by its agent, if it has one. */
 import { resolve } from "node:path";
 import type { BackupContext, BackupResult } from "@coracle/backup";
-import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
 import { findAgent } from "../backups/agent.ts";
 import { runInAgent } from "../backups/agent-command.ts";
 import { transferTimeout, withinTimeout } from "../backups/archive.ts";
 import { backupsDir } from "../backups/folders.ts";
 import { runBackupJob } from "../backups/jobs.ts";
 import { urlOf } from "../backups/settings.ts";
-import { connect } from "../connect.ts";
-import { namespaceOf } from "../deployment.ts";
+import { connect } from "../connection/connect.ts";
+import { backupModuleOf, originOf, recordOrigin } from "../deployment/backup-context.ts";
+import { namespaceOf } from "../deployment/deployment.ts";
+import { findDeployment } from "../deployment/find-deployment.ts";
+import type { System } from "../deployment/systems.ts";
 import { usageError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
 import { titleOf } from "../installations/labels.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring } from "../objects/objects.ts";
 import { refuseStandby } from "../standby/refuse.ts";
-import type { System } from "../systems.ts";
 import { findSystemWithBackups, requireInstalled, stepsOf } from "./backup-steps.ts";
 import type { CommandContext } from "./types.ts";
 

@@ -2,11 +2,11 @@
 import { PassThrough } from "node:stream";
 import { oneLineEach } from "@coracle/base/quote";
 import { type AuditReport, auditText, coverText, type Transfer, transferText } from "@coracle/bridge";
-import { connect, officialConfig } from "../connect.ts";
+import { connect, officialConfig } from "../connection/connect.ts";
+import { type PodCommand, pipeInPod } from "../connection/pod-streams.ts";
+import { leaderPod } from "../deployment/leader-pod.ts";
+import { type BridgeRule, findSystem } from "../deployment/systems.ts";
 import { CliError, usageError, WRONG_USAGE } from "../errors.ts";
-import { leaderPod } from "../leader-pod.ts";
-import { type PodCommand, pipeInPod } from "../pod-streams.ts";
-import { type BridgeRule, findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
 /** The exit code of an audit that could not be made. 1 means that it has found a difference. */

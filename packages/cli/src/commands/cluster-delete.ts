@@ -1,11 +1,11 @@
 import { writeErr } from "@coracle/base/terminal";
-import { isConfirmed } from "../confirm.ts";
 import { usageError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
 import type { Home } from "../home.ts";
 import { lossesText } from "../losses/find.ts";
 import { keepOptionsOf, keptText } from "../losses/keep.ts";
 import { clusterLosses, deleteCluster } from "../removal/cluster.ts";
+import { isConfirmed } from "../terminal/confirm.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function clusterDelete({ home, output, options }: CommandContext): Promise<void> {

@@ -2,12 +2,12 @@
 
 import { readFile } from "node:fs/promises";
 import { resources } from "@coracle/kube";
-import { connectEmbedded } from "../connect.ts";
-import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
-import { type DaemonRecord, runningDaemon } from "../daemon-record.ts";
+import { ensureDaemon, stopDaemon } from "../cluster/daemon-control.ts";
+import { type DaemonRecord, runningDaemon } from "../cluster/daemon-record.ts";
+import { connectEmbedded } from "../connection/connect.ts";
 import { CliError } from "../errors.ts";
 import { coracleCommand } from "../hints.ts";
-import { numberOption } from "../options.ts";
+import { numberOption } from "../terminal/options.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function start({ home, output, options }: CommandContext): Promise<void> {

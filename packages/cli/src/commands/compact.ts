@@ -2,18 +2,18 @@
 import { formatBytes, messageOf } from "@coracle/base";
 import type { CompactionOutcome } from "@coracle/base/integrity";
 import { nameOf } from "@coracle/kube";
-import { compactMember } from "../compaction.ts";
-import { connect, type OfficialConfig, officialConfig } from "../connect.ts";
-import { type DataPod, dataPodsOf } from "../data-pods.ts";
-import { podsOf } from "../deployment.ts";
+import { compactMember } from "../connection/compaction.ts";
+import { connect, type OfficialConfig, officialConfig } from "../connection/connect.ts";
+import { type DataPod, dataPodsOf } from "../connection/data-pods.ts";
+import { openMemberPort } from "../connection/member-port.ts";
+import { podsOf } from "../deployment/deployment.ts";
+import { findDeployment } from "../deployment/find-deployment.ts";
+import { findSystem } from "../deployment/systems.ts";
 import { CliError, usageError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { table } from "../format-table.ts";
 import { targetFlags } from "../hints.ts";
-import { openMemberPort } from "../member-port.ts";
-import { timeoutOption } from "../options.ts";
-import { runStep, throttled } from "../progress.ts";
-import { findSystem } from "../systems.ts";
+import { table } from "../terminal/format-table.ts";
+import { timeoutOption } from "../terminal/options.ts";
+import { runStep, throttled } from "../terminal/progress.ts";
 import type { CommandContext } from "./types.ts";
 
 type MemberOutcome = CompactionOutcome & { readonly name: string };

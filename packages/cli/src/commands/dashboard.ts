@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { runningDaemon } from "../daemon-record.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
 import { Dashboard } from "../dashboard/dashboard.ts";
 import { createToken } from "../dashboard/guard.ts";
 import { DashboardServer } from "../dashboard/server.ts";

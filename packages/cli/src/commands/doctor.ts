@@ -1,8 +1,9 @@
 /** `coracle doctor`: checks the machine or cluster before anything is applied, and says what to fix. */
 
 import type { Service } from "kubernetes-types/core/v1.js";
-import { connect } from "../connect.ts";
-import { runningDaemon } from "../daemon-record.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
+import { connect } from "../connection/connect.ts";
+import { findSystem, systemNames } from "../deployment/systems.ts";
 import { inspectCluster } from "../doctor/cluster-facts.ts";
 import { clusterRules } from "../doctor/cluster-rules.ts";
 import { findingsText } from "../doctor/findings-text.ts";
@@ -11,9 +12,8 @@ import { inspectMachine } from "../doctor/machine-facts.ts";
 import { machineRules } from "../doctor/machine-rules.ts";
 import type { Finding, Rule } from "../doctor/types.ts";
 import { kubectlCommand } from "../hints.ts";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 import { knownObjects } from "../sources/source.ts";
-import { findSystem, systemNames } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
 /** Sets the exit code to 1 if something will not work. */

@@ -2,26 +2,33 @@
 import type { BackupContext, Loss } from "@coracle/backup";
 import { writeErr } from "@coracle/base/terminal";
 import { isPodReady } from "@coracle/kube";
-import { backupContextOf, withLog } from "../backup-context.ts";
 import { removeAgent } from "../backups/install.ts";
-import { isConfirmed } from "../confirm.ts";
-import { connect } from "../connect.ts";
-import { itemName, namespaceOf, ofKind, planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
+import { connect } from "../connection/connect.ts";
+import { backupContextOf, withLog } from "../deployment/backup-context.ts";
+import {
+  itemName,
+  namespaceOf,
+  ofKind,
+  planDeployment,
+  podsOf,
+  type SystemDeployment,
+} from "../deployment/deployment.ts";
+import { findExactly } from "../deployment/find-deployment.ts";
+import { existingGeneratedObjects } from "../deployment/generated-manifests.ts";
 import { usageError } from "../errors.ts";
-import { findExactly } from "../find-deployment.ts";
-import { existingGeneratedObjects } from "../generated-manifests.ts";
 import { titleOf } from "../installations/labels.ts";
 import { findLosses, genericLosses, lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies, keepOptionsOf, keptText } from "../losses/keep.ts";
 import { retainVolumes, volumeOf } from "../losses/retain.ts";
 import { refuseMismatch, type ScopedClient } from "../namespaces/choose.ts";
-import { timeoutOption } from "../options.ts";
 import { findManager } from "../ownership.ts";
-import { runStep } from "../progress.ts";
 import { deleteAll, waitUntilGone } from "../removal/delete.ts";
 import { isClaim, usedBy } from "../removal/inventory.ts";
 import { withOtherManifests } from "../removal/other-manifests.ts";
 import { planRemoval, type RemovalPlan } from "../removal/plan.ts";
+import { isConfirmed } from "../terminal/confirm.ts";
+import { timeoutOption } from "../terminal/options.ts";
+import { runStep } from "../terminal/progress.ts";
 import { requireManifests, systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
 

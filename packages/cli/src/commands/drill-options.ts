@@ -9,8 +9,8 @@ import {
   requireAcceptable,
 } from "@coracle/drill";
 import { usageError } from "../errors.ts";
-import { drillName } from "../fault-names.ts";
-import { numberOption } from "../options.ts";
+import { drillName } from "../faults/fault-names.ts";
+import { numberOption } from "../terminal/options.ts";
 import type { OptionValues } from "./types.ts";
 
 export function commonSettings(options: OptionValues) {

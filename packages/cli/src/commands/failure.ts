@@ -16,16 +16,16 @@ import {
   sizeText,
   symptomsOf,
 } from "@coracle/drill";
-import { drillPluginOf } from "../drill-plugin.ts";
+import { drillPluginOf } from "../deployment/drill-plugin.ts";
 import { CliError, INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
 import { systemOfFailure } from "../failure/client.ts";
 import { readEntries, readFolder } from "../failure/folder.ts";
 import { objectsToRun } from "../failure/rerun.ts";
 import { ScratchCluster } from "../failure/scratch-cluster.ts";
 import { type ShrinkOptions, ShrinkRun } from "../failure/shrink-run.ts";
-import { numberOption } from "../options.ts";
-import { runStep, throttled } from "../progress.ts";
 import { catchInterrupts } from "../supervision/interrupt.ts";
+import { numberOption } from "../terminal/options.ts";
+import { runStep, throttled } from "../terminal/progress.ts";
 import type { CommandContext } from "./types.ts";
 
 const MIN_DURATION_MS = 60_000;

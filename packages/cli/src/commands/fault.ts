@@ -2,13 +2,13 @@
 import { type FaultStatus, faultKinds, findFaultRow } from "@coracle/cluster/faults";
 import { findPartitions, undoFault } from "@coracle/drill";
 import type { KubeClient } from "@coracle/kube";
-import { connectEmbedded } from "../connect.ts";
+import { connectEmbedded } from "../connection/connect.ts";
 import { CliError, usageError } from "../errors.ts";
-import { kindOf } from "../fault-names.ts";
-import { parametersOf, readSettings } from "../fault-settings.ts";
-import { type FaultReport, faults, inject, removeFault, reportOf, unusedFaultName } from "../faults.ts";
-import { table } from "../format-table.ts";
+import { kindOf } from "../faults/fault-names.ts";
+import { parametersOf, readSettings } from "../faults/fault-settings.ts";
+import { type FaultReport, faults, inject, removeFault, reportOf, unusedFaultName } from "../faults/faults.ts";
 import { contextFlag } from "../hints.ts";
+import { table } from "../terminal/format-table.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function add(

@@ -2,11 +2,11 @@ import { readLines } from "@coracle/base/lines";
 import { writeErr, writeValue } from "@coracle/base/terminal";
 import { type KubeClient, type LogOptions, mainContainerName } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { connect } from "../connect.ts";
-import { podsOf } from "../deployment.ts";
+import { connect } from "../connection/connect.ts";
+import { podsOf } from "../deployment/deployment.ts";
+import { findDeployment } from "../deployment/find-deployment.ts";
 import { CliError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { numberOption } from "../options.ts";
+import { numberOption } from "../terminal/options.ts";
 import { systemOf } from "./system-options.ts";
 import type { CommandContext } from "./types.ts";
 

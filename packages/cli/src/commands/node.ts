@@ -3,11 +3,11 @@
 import { nodeFaultName } from "@coracle/cluster/faults";
 import { type KubeClient, nameOf, resources } from "@coracle/kube";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
-import { connectEmbedded } from "../connect.ts";
+import { connectEmbedded } from "../connection/connect.ts";
 import { CliError } from "../errors.ts";
-import { faults, inject, removeFault } from "../faults.ts";
-import { table } from "../format-table.ts";
-import { nodes, trueCondition } from "../objects.ts";
+import { faults, inject, removeFault } from "../faults/faults.ts";
+import { nodes, trueCondition } from "../objects/objects.ts";
+import { table } from "../terminal/format-table.ts";
 import type { CommandContext } from "./types.ts";
 
 export async function stop({ home, output, options }: CommandContext, [node = ""]: readonly string[]): Promise<void> {

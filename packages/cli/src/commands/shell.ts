@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { quoted } from "@coracle/base/quote";
 import { writeErr } from "@coracle/base/terminal";
-import { runningDaemon } from "../daemon-record.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { programsRoot, workspaceRoot } from "../home.ts";
 import { standInFolders } from "../stand-in/folders.ts";

@@ -1,12 +1,12 @@
 /** Decides which commands run under a supervisor, and turns the way they ended into a message and an exit code. */
 import { constants } from "node:os";
 import { writeErr } from "@coracle/base/terminal";
+import { findSystem, hasDrillModule } from "../deployment/systems.ts";
 import { INTERRUPTED, NO_VERDICT, usageError } from "../errors.ts";
 import { catchInterrupts, INTERRUPTED_MESSAGE } from "../supervision/interrupt.ts";
 import { isSupervised } from "../supervision/supervised.ts";
 import { type Ending, supervise } from "../supervision/supervisor.ts";
 import { undoAbandoned } from "../supervision/undo-log.ts";
-import { findSystem, hasDrillModule } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
 /** Every drill has a supervisor, since every drill may be killed. */

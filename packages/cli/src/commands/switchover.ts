@@ -1,10 +1,10 @@
 import { oneLineEach } from "@coracle/base/quote";
-import { connect, officialConfig } from "../connect.ts";
+import { connect, officialConfig } from "../connection/connect.ts";
+import { execInPod } from "../connection/pod-streams.ts";
+import { leaderPod } from "../deployment/leader-pod.ts";
+import { findSystem } from "../deployment/systems.ts";
 import { CliError, usageError } from "../errors.ts";
-import { leaderPod } from "../leader-pod.ts";
 import { refuseMismatch } from "../namespaces/choose.ts";
-import { execInPod } from "../pod-streams.ts";
-import { findSystem } from "../systems.ts";
 import type { CommandContext } from "./types.ts";
 
 /**

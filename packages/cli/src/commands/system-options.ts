@@ -3,11 +3,11 @@ import { createHash } from "node:crypto";
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { replaceFile } from "@coracle/base/files";
+import { isProtocol } from "../deployment/folder-settings.ts";
+import { findSystem, type System } from "../deployment/systems.ts";
 import { usageError } from "../errors.ts";
-import { isProtocol } from "../folder-settings.ts";
-import { numberOption } from "../options.ts";
 import { type Chart, releaseNameOf } from "../sources/chart.ts";
-import { findSystem, type System } from "../systems.ts";
+import { numberOption } from "../terminal/options.ts";
 import type { CommandContext, OptionValues } from "./types.ts";
 
 /** Unless it `isApplied`, a chart has the values of its last `up` by default, so that `down` finds all its objects. */

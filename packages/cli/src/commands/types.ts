@@ -1,6 +1,6 @@
 /** The definition of a `coracle` command: its usage, its help, and the function that it runs. */
 import type { ClusterRef } from "../hints.ts";
-import type { Output } from "../output.ts";
+import type { Output } from "../terminal/output.ts";
 
 export interface CommandContext extends ClusterRef {
   readonly options: OptionValues;

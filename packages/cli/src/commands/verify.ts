@@ -1,16 +1,16 @@
 /** `coracle verify`: has all members check their files now, and compares their contents. */
-import { connect } from "../connect.ts";
+import { connect } from "../connection/connect.ts";
+import { findDeployment } from "../deployment/find-deployment.ts";
+import { findSystem, type System } from "../deployment/systems.ts";
 import { CliError, NO_VERDICT, usageError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
-import { table } from "../format-table.ts";
 import { targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
 import { lostMajorityLines } from "../integrity/lost-majority.ts";
 import { remedyText } from "../integrity/status.ts";
 import { type DeploymentVerification, verifyDeployment } from "../integrity/verify.ts";
-import { timeoutOption } from "../options.ts";
-import { runStep, throttled } from "../progress.ts";
-import { findSystem, type System } from "../systems.ts";
+import { table } from "../terminal/format-table.ts";
+import { timeoutOption } from "../terminal/options.ts";
+import { runStep, throttled } from "../terminal/progress.ts";
 import type { CommandContext } from "./types.ts";
 
 const EXIT_CODES = { intact: 0, damaged: 1, inconclusive: NO_VERDICT };

@@ -4,7 +4,7 @@ import { isKubeError, type KubeClient, resource, resources } from "@coracle/kube
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import { faults } from "../faults.ts";
+import { faults } from "../faults/faults.ts";
 import { isPartitionPolicy } from "./cards.ts";
 import { Informer } from "./informer.ts";
 

@@ -1,9 +1,9 @@
 /** The dashboard's backend: groups the cluster's pods for the open pages, and runs their faults and drills. */
 import type { Writable } from "node:stream";
 import { isPodReady, type KubeClient, resources } from "@coracle/kube";
-import { connect, officialConfig } from "../connect.ts";
+import { connect, officialConfig } from "../connection/connect.ts";
 import { CliError } from "../errors.ts";
-import { inject, removeFault, unusedFaultName } from "../faults.ts";
+import { inject, removeFault, unusedFaultName } from "../faults/faults.ts";
 import type { ClusterRef } from "../hints.ts";
 import { installationOf } from "../installations/labels.ts";
 import { actions } from "./actions.ts";

@@ -6,11 +6,11 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { quoted } from "@coracle/base/quote";
 import { faultNames, faults, isScenarioPlugin } from "@coracle/drill";
-import { drillPluginOf } from "../drill-plugin.ts";
+import { drillPluginOf } from "../deployment/drill-plugin.ts";
+import type { System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
 import { programsRoot } from "../home.ts";
-import type { System } from "../systems.ts";
 import type { DrillChoice } from "./protocol.ts";
 
 const program = join(programsRoot, "packages/cli/bin/coracle.js");

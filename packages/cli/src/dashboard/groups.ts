@@ -6,13 +6,13 @@ import type { KubeClient } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { LabelSelector } from "kubernetes-types/meta/v1.js";
-import { byName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment.ts";
+import { byName, namespaceOf, ofKind, planDeployment, type SystemDeployment } from "../deployment/deployment.ts";
+import { installationsIn, openInstallation } from "../deployment/find-deployment.ts";
+import { knownFolders } from "../deployment/known-folders.ts";
+import { findSystem, systemNames } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
-import { installationsIn, openInstallation } from "../find-deployment.ts";
 import type { Home } from "../home.ts";
 import { titleOf } from "../installations/labels.ts";
-import { knownFolders } from "../known-folders.ts";
-import { findSystem, systemNames } from "../systems.ts";
 
 export interface Workload {
   readonly namespace: string;

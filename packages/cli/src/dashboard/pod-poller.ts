@@ -3,12 +3,12 @@
 import { isPodReady } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { backupStatusOf } from "../backups/status.ts";
-import { dataPodsOf } from "../data-pods.ts";
-import type { SystemDeployment } from "../deployment.ts";
-import { type ClusterAccess, detailsOf } from "../details.ts";
+import { dataPodsOf } from "../connection/data-pods.ts";
+import { type ClusterAccess, detailsOf } from "../connection/details.ts";
+import type { SystemDeployment } from "../deployment/deployment.ts";
+import { rolesOf } from "../deployment/roles.ts";
 import type { ClusterRef } from "../hints.ts";
 import { dataStatusOf } from "../integrity/status.ts";
-import { rolesOf } from "../roles.ts";
 import { shardsOf } from "../shards.ts";
 import type { PodReports } from "./cards.ts";
 

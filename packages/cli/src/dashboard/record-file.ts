@@ -1,7 +1,7 @@
 /** The path of the file in which a running drill (a fault-injection run) reports its progress to the dashboard. */
 import { join } from "node:path";
+import type { System } from "../deployment/systems.ts";
 import type { ClusterRef } from "../hints.ts";
-import type { System } from "../systems.ts";
 
 export function recordFile(
   { home, context, namespace }: ClusterRef,

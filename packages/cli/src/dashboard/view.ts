@@ -2,10 +2,10 @@
 import type { Writable } from "node:stream";
 import type { KubeClient } from "@coracle/kube";
 import type { Event, Pod } from "kubernetes-types/core/v1.js";
-import type { ClusterAccess } from "../details.ts";
-import { reportOf } from "../faults.ts";
+import type { ClusterAccess } from "../connection/details.ts";
+import { rolesOf } from "../deployment/roles.ts";
+import { reportOf } from "../faults/faults.ts";
 import type { ClusterRef } from "../hints.ts";
-import { rolesOf } from "../roles.ts";
 import { actionsFor } from "./actions.ts";
 import { faultRow, type PodReports, podRow } from "./cards.ts";
 import type { ClusterState } from "./cluster-state.ts";

@@ -2,10 +2,10 @@
 
 import { type KubeClient, type KubeObject, quantity, resource, resources } from "@coracle/kube";
 import type { Node, Pod, Service } from "kubernetes-types/core/v1.js";
-import { planDeployment, podsOf, type SystemDeployment } from "../deployment.ts";
+import { planDeployment, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
+import type { System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
-import { ignoring, nodes as nodeResource, trueCondition } from "../objects.ts";
-import type { System } from "../systems.ts";
+import { ignoring, nodes as nodeResource, trueCondition } from "../objects/objects.ts";
 import { publicImages } from "./public-images.ts";
 import { missingRights } from "./rights.ts";
 import { inspectSystem } from "./system-facts.ts";

@@ -5,7 +5,7 @@ import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Service } from "kubernetes-types/core/v1.js";
 import type { Ingress, NetworkPolicy } from "kubernetes-types/networking/v1.js";
-import type { DeployedObject } from "../deployment.ts";
+import type { DeployedObject } from "../deployment/deployment.ts";
 import { dataRules } from "./data-rules.ts";
 import { publicImages } from "./public-images.ts";
 import type { ClusterFacts, Rule, SystemFacts } from "./types.ts";

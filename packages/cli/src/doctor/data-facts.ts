@@ -1,9 +1,9 @@
 import { nameOf } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { findAgent } from "../backups/agent.ts";
-import { getCurrent, namespaceOf, objectsOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { getCurrent, namespaceOf, objectsOf, ofKind, type SystemDeployment } from "../deployment/deployment.ts";
 import { isClaimOf } from "../namespaces/installed.ts";
-import { ignoring, persistentVolumes } from "../objects.ts";
+import { ignoring, persistentVolumes } from "../objects/objects.ts";
 import type { DataFacts } from "./types.ts";
 
 /** What the user may not read is left out. */

@@ -4,8 +4,8 @@
  */
 import { readFile } from "node:fs/promises";
 import type { Service } from "kubernetes-types/core/v1.js";
-import type { DaemonRecord } from "../daemon-record.ts";
-import type { Manifest } from "../manifests.ts";
+import type { DaemonRecord } from "../cluster/daemon-record.ts";
+import type { Manifest } from "../objects/manifests.ts";
 import { podSpecOf } from "./pod-spec.ts";
 import type { Finding } from "./types.ts";
 

@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { freeBytesOn } from "@coracle/base/disk";
 import { hasProc, isSingleAddress } from "@coracle/cluster/ports";
-import type { DaemonRecord } from "../daemon-record.ts";
+import type { DaemonRecord } from "../cluster/daemon-record.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
 import type { MachineFacts } from "./types.ts";

@@ -1,5 +1,5 @@
 import type { PodSpec } from "kubernetes-types/core/v1.js";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: PodSpec }; readonly jobTemplate?: Workload };

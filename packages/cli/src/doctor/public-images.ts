@@ -3,7 +3,7 @@
  * registry, so a node that lacks one pulls it from there. Whoever owns that name would get the pods' secrets and
  * volumes.
  */
-import type { DeployedObject } from "../deployment.ts";
+import type { DeployedObject } from "../deployment/deployment.ts";
 import { podSpecOf } from "./pod-spec.ts";
 import type { Finding, NodeFacts } from "./types.ts";
 

@@ -3,7 +3,7 @@
  * nothing.
  */
 import type { KubeClient, Resource } from "@coracle/kube";
-import type { SystemDeployment } from "../deployment.ts";
+import type { SystemDeployment } from "../deployment/deployment.ts";
 
 interface Permission {
   readonly verb: string;

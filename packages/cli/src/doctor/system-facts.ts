@@ -3,9 +3,9 @@
 import { isKubeError, isPodReady, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, itemName, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
-import { ignoring } from "../objects.ts";
-import { podFatalReason } from "../readiness.ts";
+import { type DeployedObject, itemName, ofKind, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { ignoring } from "../objects/objects.ts";
+import { podFatalReason } from "../readiness/readiness.ts";
 import { inspectData } from "./data-facts.ts";
 import type { SystemFacts } from "./types.ts";
 

@@ -1,7 +1,7 @@
 /** The facts that `coracle doctor` collects, and its findings. */
 import type { KubeObject } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { DeployedObject } from "../deployment.ts";
+import type { DeployedObject } from "../deployment/deployment.ts";
 
 export interface Finding {
   /** `fault`: something will not work. `warning`: it works, but with limitations. */

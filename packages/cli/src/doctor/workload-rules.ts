@@ -1,7 +1,7 @@
 /** Checks whether the systems' pods are accepted, have enough resources, and are ready. */
 import { quantity } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { CAPACITY_ADVICE, lacksCapacity } from "../readiness.ts";
+import { CAPACITY_ADVICE, lacksCapacity } from "../readiness/readiness.ts";
 import type { ClusterFacts, Finding, NodeFacts, ResourceAmounts, Rule, SystemFacts } from "./types.ts";
 
 /** How to solve the problem if the server refuses a pod with a matching message. */

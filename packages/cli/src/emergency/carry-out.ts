@@ -1,9 +1,9 @@
 /** Gives the consent of a plan, and waits for the members to act on it. */
 import { type BackupContext, waitFor } from "@coracle/backup";
 import { ifFound, type KubeObject, type Resource, resources } from "@coracle/kube";
-import type { SystemDeployment } from "../deployment.ts";
+import type { SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring } from "../objects/objects.ts";
 import { inSyncIn } from "./groups.ts";
 import { surveyOf } from "./survey.ts";
 import type { Member, Step } from "./types.ts";

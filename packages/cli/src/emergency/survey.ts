@@ -1,10 +1,10 @@
 /** Asks the cluster and every member for what a plan needs. */
 import { ifFound, isPodReady, mainContainerName, nameOf, resources } from "@coracle/kube";
 import { shardOfPod } from "@coracle/kube/shards";
-import { dataPodsOf } from "../data-pods.ts";
-import { leasesOf, namespaceOf, podsOf, type SystemDeployment } from "../deployment.ts";
+import { dataPodsOf } from "../connection/data-pods.ts";
+import { leasesOf, namespaceOf, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { dataStatusOf } from "../integrity/status.ts";
-import { witnessesOf } from "../witness.ts";
+import { witnessesOf } from "../status/witness.ts";
 import { leaseOfShard } from "./groups.ts";
 import type { Annotations, Member, Survey } from "./types.ts";
 

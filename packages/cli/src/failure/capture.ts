@@ -17,10 +17,10 @@ import {
 } from "@coracle/drill";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { stringify } from "yaml";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { isProtocol } from "../deployment/folder-settings.ts";
 import { isEmbeddedCluster } from "../doctor/cluster-facts.ts";
-import { isProtocol } from "../folder-settings.ts";
-import { isPodOf } from "../objects.ts";
+import { isPodOf } from "../objects/objects.ts";
 import { VERSION } from "../version.ts";
 import { type FailureRecord, FORMAT, MANIFESTS, writeFirstPage, writeJson, writeLines } from "./folder.ts";
 import { type RunningManifests, runningManifests } from "./manifests.ts";

@@ -1,8 +1,8 @@
 /** Which client a failure's history belongs to. A folder may come from a stranger, so no module is loaded unasked. */
 import { join, resolve } from "node:path";
+import { isProtocol } from "../deployment/folder-settings.ts";
+import { findSystem, type System, systemNames } from "../deployment/systems.ts";
 import { usageError } from "../errors.ts";
-import { isProtocol } from "../folder-settings.ts";
-import { findSystem, type System, systemNames } from "../systems.ts";
 import { type FailureFolder, MANIFESTS } from "./folder.ts";
 
 /** `client` is the option `--client`. */

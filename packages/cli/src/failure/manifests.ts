@@ -1,8 +1,8 @@
 /** The manifests of a service as it runs, in a form that a new cluster can start from. */
 import { type KubeObject, nameOf, type Resource, resource, resources } from "@coracle/kube";
 import type { ConfigMap, Service } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, getCurrent, namespaceOf, type SystemDeployment } from "../deployment.ts";
-import type { Manifest } from "../manifests.ts";
+import { type DeployedObject, getCurrent, namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
+import type { Manifest } from "../objects/manifests.ts";
 import { objectsIn } from "./secrets.ts";
 
 export interface RunningManifests {

@@ -10,7 +10,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { readLines } from "@coracle/base/lines";
 import { identityOf, isAlive } from "@coracle/cluster/identity";
-import { stopDaemon } from "../daemon-control.ts";
+import { stopDaemon } from "../cluster/daemon-control.ts";
 import { coracleHome, type Home, programsRoot } from "../home.ts";
 
 const PREFIX = "shrink-";

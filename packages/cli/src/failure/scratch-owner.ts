@@ -6,7 +6,7 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { isAlive, type ProcessIdentity, signalGroup } from "@coracle/cluster/identity";
-import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
+import { ensureDaemon, stopDaemon } from "../cluster/daemon-control.ts";
 import { coracleHome, type Home } from "../home.ts";
 import { STOP_SIGNALS } from "../supervision/messages.ts";
 

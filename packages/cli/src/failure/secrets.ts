@@ -3,7 +3,7 @@
  * the same in all places, so that a new cluster can run the service with random ones. Pure.
  */
 import type { Secret } from "kubernetes-types/core/v1.js";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 const PLACEHOLDER = /<redacted-\d+>/g;
 /** Shorter values would be found by chance all over a log. They are still left out of their Secret. */

@@ -1,8 +1,8 @@
 /** Lists the installations of a built-in system. */
 import { type KubeClient, type KubeObject, nameOf, type Resource, resources, SYSTEM_LABEL } from "@coracle/kube";
-import type { Manifest } from "../manifests.ts";
 import { isClaimOf, isStatefulSetOf } from "../namespaces/installed.ts";
-import { ignoring } from "../objects.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 import { installationOf } from "./labels.ts";
 import { helmReleaseOf, managerOf } from "./manager.ts";
 

@@ -3,7 +3,7 @@
  * them, and the labels by which they select pods. Settings stay, so the result finds objects but does not serve. Pure.
  */
 import { type Installation, nameIn } from "@coracle/kube";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 const LABELS = ["app", "component"];
 const NAME_FIELDS = new Set([

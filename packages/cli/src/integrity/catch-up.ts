@@ -2,8 +2,8 @@
 import { Progress } from "@coracle/backup";
 import { INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
 import { type KubeClient, nameOf } from "@coracle/kube";
-import type { DataPod } from "../data-pods.ts";
-import { getFromPod } from "../metrics.ts";
+import type { DataPod } from "../connection/data-pods.ts";
+import { getFromPod } from "../connection/metrics.ts";
 
 type Report = Partial<Pick<IntegrityReport, "copiedBytes" | "copyTotalBytes" | "digests">>;
 

@@ -2,7 +2,7 @@
 import type { LostMajority } from "@coracle/base/integrity";
 import { nameOr } from "@coracle/base/quote";
 import { nameOf } from "@coracle/kube";
-import type { DataPod } from "../data-pods.ts";
+import type { DataPod } from "../connection/data-pods.ts";
 import { type ClusterRef, kubectlCommand } from "../hints.ts";
 
 export interface SalvageCommands {

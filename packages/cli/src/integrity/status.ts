@@ -1,10 +1,10 @@
 /** What `coracle status` says about the members' stored data: the results of their background checks. */
 import { findLostMajority, INTEGRITY_PATH, type IntegrityReport } from "@coracle/base/integrity";
 import { type KubeClient, nameOf } from "@coracle/kube";
-import type { DataPod } from "../data-pods.ts";
+import type { DataPod } from "../connection/data-pods.ts";
+import { getFromPod } from "../connection/metrics.ts";
 import type { ClusterRef } from "../hints.ts";
 import { stuckEntryIn } from "../member-consent.ts";
-import { getFromPod } from "../metrics.ts";
 import { lostMajorityLines, salvageCommands } from "./lost-majority.ts";
 
 /** Only `member` is set if the pod did not answer. */

@@ -8,11 +8,11 @@ import {
   verifyMembers,
 } from "@coracle/base/integrity";
 import { nameOf } from "@coracle/kube";
-import { type OfficialConfig, officialConfig } from "../connect.ts";
-import { type DataPod, dataPodsOf } from "../data-pods.ts";
-import { podsOf, type SystemDeployment } from "../deployment.ts";
+import { type OfficialConfig, officialConfig } from "../connection/connect.ts";
+import { type DataPod, dataPodsOf } from "../connection/data-pods.ts";
+import { openMemberPort } from "../connection/member-port.ts";
+import { podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import type { ClusterRef } from "../hints.ts";
-import { openMemberPort } from "../member-port.ts";
 import { type SalvageCommands, salvageCommands } from "./lost-majority.ts";
 
 export interface DeploymentVerification extends Verification {

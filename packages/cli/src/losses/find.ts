@@ -1,7 +1,7 @@
 /** The one check of what would be lost, for every command that deletes or replaces data. */
 import type { BackupContext, DestructiveAction, Loss } from "@coracle/backup";
-import { backupModuleOf } from "../backup-context.ts";
-import type { SystemDeployment } from "../deployment.ts";
+import { backupModuleOf } from "../deployment/backup-context.ts";
+import type { SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 
 /**

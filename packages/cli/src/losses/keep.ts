@@ -5,8 +5,8 @@ import { type BackupContext, isLocalFailure, type Loss, type SaveOptions } from 
 import { syncPath } from "@coracle/base/files";
 import { quoted } from "@coracle/base/quote";
 import { writeErr } from "@coracle/base/terminal";
-import { backupModuleOf, originOf, recordOrigin } from "../backup-context.ts";
-import { refOf, type SystemDeployment } from "../deployment.ts";
+import { backupModuleOf, originOf, recordOrigin } from "../deployment/backup-context.ts";
+import { refOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, contextFlag, coracleCommand, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";

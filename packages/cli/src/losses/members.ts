@@ -1,8 +1,8 @@
 import type { BackupContext } from "@coracle/backup";
 import { ifFound, isPodReady } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { backupModuleOf } from "../backup-context.ts";
-import { getCurrent, ofKind, podsOf, type SystemDeployment } from "../deployment.ts";
+import { backupModuleOf } from "../deployment/backup-context.ts";
+import { getCurrent, ofKind, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 
 /** Whether a pod serves the system's data, so that it can be read. */
 export async function hasReadyMember(deployment: SystemDeployment, context: BackupContext): Promise<boolean> {

@@ -5,10 +5,10 @@ import { quoted } from "@coracle/base/quote";
 import { writeErr } from "@coracle/base/terminal";
 import { type KubeClient, nameOf } from "@coracle/kube";
 import type { PersistentVolumeClaim } from "kubernetes-types/core/v1.js";
-import type { DeployedObject } from "../deployment.ts";
+import type { DeployedObject } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { type ClusterRef, kubectlCommand } from "../hints.ts";
-import { ignoring, persistentVolumes } from "../objects.ts";
+import { ignoring, persistentVolumes } from "../objects/objects.ts";
 import type { Kept } from "./keep.ts";
 import { createKeptFolder } from "./kept-folder.ts";
 

@@ -1,7 +1,7 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import { type DeployedObject, getCurrent, ofKind, type SystemDeployment } from "../deployment.ts";
-import type { Manifest } from "../manifests.ts";
-import { ignoring } from "../objects.ts";
+import { type DeployedObject, getCurrent, ofKind, type SystemDeployment } from "../deployment/deployment.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 
 /**
  * After `coracle down`, only volumes and Secrets are left. A pod that reads a volume is made from its StatefulSet, so

@@ -1,7 +1,7 @@
 /** Decides which namespace a command means. */
 import type { KubeClient } from "@coracle/kube";
 import { usageError } from "../errors.ts";
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 import { isInstalledIn } from "./installed.ts";
 import type { Move } from "./move.ts";
 

@@ -1,7 +1,7 @@
 import { type KubeClient, resources } from "@coracle/kube";
 import type { Namespace } from "kubernetes-types/core/v1.js";
-import { type Manifest, readManifests } from "../manifests.ts";
-import { ignoring } from "../objects.ts";
+import { type Manifest, readManifests } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 
 /** Marks the namespaces that `up --namespace` has created. `down` may delete those. */
 const CREATED_BY = "coracle.dev/created-by";

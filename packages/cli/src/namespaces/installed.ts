@@ -1,8 +1,8 @@
 /** Recognizes an installation of some manifests in a cluster. */
 import { type KubeClient, type KubeObject, nameOf, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
-import type { Manifest } from "../manifests.ts";
-import { ignoring } from "../objects.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 
 const NUMBER = /-\d+$/;
 const namePatternOf = (set: StatefulSet): string => nameOf(set).replace(NUMBER, "-N");

@@ -1,5 +1,5 @@
 /** Rewrites manifests for another namespace, so that a second installation can run beside the first. */
-import type { Manifest } from "../manifests.ts";
+import type { Manifest } from "../objects/manifests.ts";
 
 export interface Move {
   readonly from: string;

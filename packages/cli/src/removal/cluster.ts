@@ -5,20 +5,20 @@ import { join } from "node:path";
 import type { BackupContext, Loss } from "@coracle/backup";
 import { renameDurably } from "@coracle/base/files";
 import { quoted } from "@coracle/base/quote";
-import { backupContextOf } from "../backup-context.ts";
-import { connectEmbedded } from "../connect.ts";
-import { ensureDaemon, stopDaemon } from "../daemon-control.ts";
-import { runningDaemon } from "../daemon-record.ts";
-import { planDeployment, type SystemDeployment } from "../deployment.ts";
+import { ensureDaemon, stopDaemon } from "../cluster/daemon-control.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
+import { connectEmbedded } from "../connection/connect.ts";
+import { backupContextOf } from "../deployment/backup-context.ts";
+import { planDeployment, type SystemDeployment } from "../deployment/deployment.ts";
+import { installationsIn, openInstallation } from "../deployment/find-deployment.ts";
+import { findSystem, systemNames } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
-import { installationsIn, openInstallation } from "../find-deployment.ts";
 import { coracleCommand } from "../hints.ts";
 import type { Home } from "../home.ts";
 import { titleOf } from "../installations/labels.ts";
 import { findLosses } from "../losses/find.ts";
 import { type KeepOptions, type Kept, keepCopies } from "../losses/keep.ts";
 import { createKeptFolder } from "../losses/kept-folder.ts";
-import { findSystem, systemNames } from "../systems.ts";
 
 /** The user's settings stay. Resolves with the copies that were kept. */
 export async function deleteCluster(home: Home, { skipsBackup, deletesKeys }: KeepOptions = {}): Promise<Kept[]> {

@@ -1,9 +1,9 @@
 /** Deletes a system's objects, and waits until they are gone. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "@coracle/kube";
-import { type DeployedObject, itemName, podsOf, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring } from "../objects/objects.ts";
 
 export async function deleteAll(
   kube: KubeClient,

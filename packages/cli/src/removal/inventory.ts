@@ -1,12 +1,12 @@
 /** Lists what a namespace holds, and tells a system's own objects from those of others. */
 import { type KubeClient, nameOf, type Resource, resource, resources } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
-import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, objectsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { podSpecOf } from "../doctor/pod-spec.ts";
 import { isOfNeighbour } from "../installations/labels.ts";
-import type { Manifest } from "../manifests.ts";
 import { isClaimOf, isClaimOfNumberedSet } from "../namespaces/installed.ts";
-import { ignoring } from "../objects.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 
 /** The kinds that run something or hold data. A namespace in which others have one of these is not deleted. */
 const OCCUPYING: Readonly<Record<string, Resource>> = {

@@ -1,8 +1,8 @@
 /** The objects that stand for an installation in a namespace. A chart may have more than the manifests. */
 import { type Resource, resource, resources } from "@coracle/kube";
-import type { DeployedObject, SystemDeployment } from "../deployment.ts";
+import type { DeployedObject, SystemDeployment } from "../deployment/deployment.ts";
+import { labelledObjects, SERVING_KINDS } from "../deployment/running-objects.ts";
 import { withoutOthers } from "../ownership.ts";
-import { labelledObjects, SERVING_KINDS } from "../running-objects.ts";
 import { isSame } from "./inventory.ts";
 
 /** What charts make. */

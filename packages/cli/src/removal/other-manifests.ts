@@ -1,7 +1,7 @@
 /** The objects of a system that `coracle up` does not apply, but its guide or another variant does. */
-import { getCurrent, namespaceOf, planDeployment, type SystemDeployment } from "../deployment.ts";
-import { readManifests } from "../manifests.ts";
-import { ignoring } from "../objects.ts";
+import { getCurrent, namespaceOf, planDeployment, type SystemDeployment } from "../deployment/deployment.ts";
+import { readManifests } from "../objects/manifests.ts";
+import { ignoring } from "../objects/objects.ts";
 import { isSame } from "./inventory.ts";
 
 /** Adds those that exist. Only an installation with the manifests' own names can have them. */

@@ -1,10 +1,10 @@
 /** The state of a built-in system that neither its manifests nor its chart list: keys, a genesis, a vault, Leases. */
 import { type KubeObject, nameOf } from "@coracle/kube";
-import { type DeployedObject, itemName, leasesOf, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, itemName, leasesOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { namingOf } from "../deployment/named-system.ts";
 import { installationOf, isLabelledFor } from "../installations/labels.ts";
 import { renameManifest } from "../installations/rename.ts";
-import { readManifests } from "../manifests.ts";
-import { namingOf } from "../named-system.ts";
+import { readManifests } from "../objects/manifests.ts";
 import { usedBy } from "./inventory.ts";
 
 /** Made for an installation, but not by its chart, which therefore can't bring it back. */

@@ -3,9 +3,9 @@ import { basename } from "node:path";
 import { ifFound, type KubeClient, resources } from "@coracle/kube";
 import type { Secret } from "kubernetes-types/core/v1.js";
 import { usageError } from "../errors.ts";
-import { type Manifest, parseManifests } from "../manifests.ts";
 import type { ScopedClient } from "../namespaces/choose.ts";
-import { render } from "../render.ts";
+import { type Manifest, parseManifests } from "../objects/manifests.ts";
+import { render } from "../objects/render.ts";
 
 export interface Chart {
   /** A folder or an archive. */

@@ -2,8 +2,8 @@
 import { ifFound, type KubeClient, nameOf, type Resource, resources } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { usageError } from "../errors.ts";
-import type { Manifest } from "../manifests.ts";
-import { ignoring, selectorText } from "../objects.ts";
+import type { Manifest } from "../objects/manifests.ts";
+import { ignoring, selectorText } from "../objects/objects.ts";
 
 export interface WorkloadRef {
   /** Default: either. */

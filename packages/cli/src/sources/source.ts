@@ -1,6 +1,7 @@
 /** Where a system's objects come from: manifests, a chart, or the cluster itself. */
-import { type Manifest, readManifests } from "../manifests.ts";
+
 import type { ScopedClient } from "../namespaces/choose.ts";
+import { type Manifest, readManifests } from "../objects/manifests.ts";
 import { type Chart, chartObjects, renderChart } from "./chart.ts";
 import { runningObjects, type WorkloadRef } from "./running.ts";
 

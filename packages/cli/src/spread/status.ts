@@ -3,9 +3,9 @@
 import { nameOf, resources } from "@coracle/kube";
 import { shardOfPod } from "@coracle/kube/shards";
 import type { Node, Pod } from "kubernetes-types/core/v1.js";
-import { namespaceOf, type SystemDeployment } from "../deployment.ts";
+import { namespaceOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { type ClusterRef, kubectlCommand, targetFlags } from "../hints.ts";
-import { ignoring, nodes as nodeResource } from "../objects.ts";
+import { ignoring, nodes as nodeResource } from "../objects/objects.ts";
 import { type Location, type MemberGroup, spreadWarnings, ZONE_LABEL } from "./risks.ts";
 
 type PodGroup = Omit<MemberGroup, "members"> & { readonly pods: readonly Pod[] };

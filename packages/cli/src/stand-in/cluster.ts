@@ -1,9 +1,9 @@
 /** Starts and deletes the embedded cluster for Coracle's imitations of `minikube`, `kind` and `gcloud`. */
 import { existsSync } from "node:fs";
-import { ensureDaemon } from "../daemon-control.ts";
-import type { DaemonRecord } from "../daemon-record.ts";
+import { ensureDaemon } from "../cluster/daemon-control.ts";
+import type { DaemonRecord } from "../cluster/daemon-record.ts";
 import { coracleCommand } from "../hints.ts";
-import { numberOption } from "../options.ts";
+import { numberOption } from "../terminal/options.ts";
 import { addContextName, keepContextNames, namesOf } from "./context.ts";
 import type { Invocation, Values } from "./types.ts";
 

@@ -1,5 +1,5 @@
 /** Imitates `gcloud` on the embedded cluster, as far as guides for GKE need it to reach a cluster. */
-import { runningDaemon } from "../daemon-record.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
 import { CliError, usageError } from "../errors.ts";
 import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";
 import { addContextName } from "./context.ts";

@@ -5,7 +5,7 @@
 import { basename } from "node:path";
 import type { ClusterOptions, Program } from "@coracle/cluster";
 import { programOf } from "@coracle/cluster/images";
-import { readClusterConfig } from "../cluster-config.ts";
+import { readClusterConfig } from "../cluster/cluster-config.ts";
 import { CliError } from "../errors.ts";
 import { type Home, programsRoot } from "../home.ts";
 

@@ -1,6 +1,6 @@
 /** Imitates `kind` on the embedded cluster, for guides such as https://kind.sigs.k8s.io/docs/user/quick-start/. */
 import { readFile } from "node:fs/promises";
-import { runningDaemon } from "../daemon-record.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
 import { CliError } from "../errors.ts";
 import { deleteWithContext, startWithContext } from "./cluster.ts";
 import { addContextName, namesOf } from "./context.ts";

@@ -2,9 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { quoted } from "@coracle/base/quote";
-import { connectEmbedded } from "../connect.ts";
-import { stopDaemon } from "../daemon-control.ts";
-import { runningDaemon } from "../daemon-record.ts";
+import { stopDaemon } from "../cluster/daemon-control.ts";
+import { runningDaemon } from "../cluster/daemon-record.ts";
+import { connectEmbedded } from "../connection/connect.ts";
 import { CliError } from "../errors.ts";
 import { disableAddon, enableAddon, listAddons } from "./addons.ts";
 import { deleteWithContext, nodeCount, startWithContext } from "./cluster.ts";

@@ -3,7 +3,7 @@
 import { isTranslated, reach } from "@coracle/cluster/ports";
 import { isKubeError, type KubeClient, resources } from "@coracle/kube";
 import { CliError } from "../errors.ts";
-import { nodes } from "../objects.ts";
+import { nodes } from "../objects/objects.ts";
 
 /** The exit code of minikube if there is no such Service. */
 const NOT_FOUND = 115;

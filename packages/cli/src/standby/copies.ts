@@ -9,8 +9,8 @@ import { copiesText } from "../backups/standby-status.ts";
 import { CliError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
 import { ageText } from "../integrity/status.ts";
-import { throttled } from "../progress.ts";
-import { type WaitOptions, waitUntilServing } from "../wait.ts";
+import { type WaitOptions, waitUntilServing } from "../readiness/wait.ts";
+import { throttled } from "../terminal/progress.ts";
 
 const POLL_MS = 500;
 const CAUGHT_UP_MS = 5000;

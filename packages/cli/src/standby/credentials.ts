@@ -3,7 +3,7 @@ import { type BackupContext, waitFor } from "@coracle/backup";
 import { nameOf, resources } from "@coracle/kube";
 import { type Agent, askAgent, askStandby, readyPodOf } from "../backups/agent.ts";
 import { inBase64 } from "../backups/install.ts";
-import { namespaceOf } from "../deployment.ts";
+import { namespaceOf } from "../deployment/deployment.ts";
 import { usageError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
 

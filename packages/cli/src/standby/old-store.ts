@@ -11,10 +11,10 @@ import { formatTime } from "@coracle/base";
 import { nameOf, resources } from "@coracle/kube";
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { Role } from "kubernetes-types/rbac/v1.js";
-import { type DeployedObject, leasesOf, namespaceOf, ofKind, type SystemDeployment } from "../deployment.ts";
+import { type DeployedObject, leasesOf, namespaceOf, ofKind, type SystemDeployment } from "../deployment/deployment.ts";
 import { usageError } from "../errors.ts";
 import { agentName } from "../installations/labels.ts";
-import { ignoring } from "../objects.ts";
+import { ignoring } from "../objects/objects.ts";
 import { deleteAll, waitUntilGone } from "../removal/delete.ts";
 import { inventoryOf, isClaim, ownAmong } from "../removal/inventory.ts";
 

@@ -1,12 +1,12 @@
 /** What commands say that need a store which serves, or a system that has a standby. */
 import { askStandby, findAgent } from "../backups/agent.ts";
-import { connect } from "../connect.ts";
-import { namespaceOf, refOf, type SystemDeployment } from "../deployment.ts";
+import { connect } from "../connection/connect.ts";
+import { namespaceOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { findDeployment } from "../deployment/find-deployment.ts";
+import { findSystem, systemNames } from "../deployment/systems.ts";
 import { type CliError, usageError } from "../errors.ts";
-import { findDeployment } from "../find-deployment.ts";
 import { type ClusterRef, coracleCommand, targetFlags } from "../hints.ts";
 import { titleOf } from "../installations/labels.ts";
-import { findSystem, systemNames } from "../systems.ts";
 
 export const noStandby = (name: string): CliError =>
   usageError(`${name} has no standby; kvstore and whitewater have. Nothing was changed.`);

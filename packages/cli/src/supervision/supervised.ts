@@ -3,7 +3,7 @@ import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
 import { Worker } from "node:worker_threads";
 import { CliError, usageError } from "../errors.ts";
-import { numberOption } from "../options.ts";
+import { numberOption } from "../terminal/options.ts";
 import { HEARTBEAT_MS, type Limits, type Message, SUPERVISED } from "./messages.ts";
 
 export const isSupervised = process.env[SUPERVISED] !== undefined && process.send !== undefined;

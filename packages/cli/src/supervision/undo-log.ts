@@ -30,7 +30,7 @@ export async function undoRecorder(clusterRef: ClusterRef): Promise<(step: UndoS
 /** Undefined for the embedded cluster, since each home folder has only one. */
 async function serverOf(clusterRef: ClusterRef): Promise<string | undefined> {
   if (clusterRef.context === undefined) return undefined;
-  const { officialConfig } = await import("../connect.ts");
+  const { officialConfig } = await import("../connection/connect.ts");
   return (await officialConfig(clusterRef)).getCurrentCluster()?.server;
 }
 
@@ -79,8 +79,8 @@ export async function undoAbandoned(clusterRef: ClusterRef): Promise<void> {
 /** This is rarely needed, so a supervisor starts without these modules. */
 async function undo(clusterRef: ClusterRef, step: UndoStep): Promise<void> {
   const { undoFault } = await import("@coracle/drill");
-  const { connect, officialConfig } = await import("../connect.ts");
-  const { execInPod } = await import("../pod-streams.ts");
+  const { connect, officialConfig } = await import("../connection/connect.ts");
+  const { execInPod } = await import("../connection/pod-streams.ts");
   using kube = await connect(clusterRef);
   const config = await officialConfig(clusterRef);
   const namespace = "namespace" in step ? step.namespace : "";

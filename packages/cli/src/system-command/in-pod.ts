@@ -4,11 +4,11 @@ import { PassThrough, type Writable } from "node:stream";
 import { escapeControls } from "@coracle/base/quote";
 import { isPodReady, type KubeClient, resources } from "@coracle/kube";
 import type { KubeConfig } from "@kubernetes/client-node";
-import { officialConfig } from "../connect.ts";
+import { officialConfig } from "../connection/connect.ts";
+import { exitCodeOf } from "../connection/pod-streams.ts";
+import type { InPod } from "../deployment/shell-rule.ts";
 import { CliError } from "../errors.ts";
 import type { Home } from "../home.ts";
-import { exitCodeOf } from "../pod-streams.ts";
-import type { InPod } from "../shell-rule.ts";
 
 /** A file or a pipe may get a backup, which must stay as it is. */
 const escapedOnTerminal = (stream: NodeJS.WriteStream): Writable =>

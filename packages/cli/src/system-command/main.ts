@@ -7,14 +7,14 @@ import { basename } from "node:path";
 import { writeErr } from "@coracle/base/terminal";
 import { resources, SYSTEM_LABEL } from "@coracle/kube";
 import { importFromSystem } from "../build-on-demand.ts";
-import { connect } from "../connect.ts";
+import { connect } from "../connection/connect.ts";
+import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../deployment/shell-rule.ts";
+import { findSystem, type System } from "../deployment/systems.ts";
 import { CliError } from "../errors.ts";
 import { coracleHome } from "../home.ts";
 import { secretReader } from "../installations/secrets.ts";
 import type { ScopedClient } from "../namespaces/choose.ts";
-import { shellNamespace, shellRelease } from "../options.ts";
-import { type ByAddress, type InPod, ruleApplies, type ShellRule } from "../shell-rule.ts";
-import { findSystem, type System } from "../systems.ts";
+import { shellNamespace, shellRelease } from "../terminal/options.ts";
 import { runInPod } from "./in-pod.ts";
 import { fillAddresses, variablesOf } from "./variables.ts";
 
@@ -89,8 +89,8 @@ async function locate(kube: ScopedClient, system: System, rule: ShellRule) {
   const selection = { namespace: kube.flagNamespace ?? "*", labelSelector: `${SYSTEM_LABEL}=${system.name}` };
   const isPlain = !kube.flagRelease && (await kube.list(resources.statefulSets, selection)).items.length === 0;
   if (isPlain && !kube.contextNamespace) return { rule, namespace: kube.flagNamespace ?? rule.namespace };
-  const { namespaceOf, planDeployment } = await import("../deployment.ts");
-  const find = isPlain ? planDeployment : (await import("../find-deployment.ts")).findDeployment;
+  const { namespaceOf, planDeployment } = await import("../deployment/deployment.ts");
+  const find = isPlain ? planDeployment : (await import("../deployment/find-deployment.ts")).findDeployment;
   const found = await find(kube, system);
   return { rule: found.system.shell ?? rule, namespace: namespaceOf(found), secretMounts: found.secretMounts };
 }

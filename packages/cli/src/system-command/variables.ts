@@ -4,8 +4,8 @@ import { createServer } from "node:net";
 import { writeErr } from "@coracle/base/terminal";
 import { type KubeClient, resources } from "@coracle/kube";
 import type { EndpointSlice } from "kubernetes-types/discovery/v1.js";
+import type { ByAddress } from "../deployment/shell-rule.ts";
 import { secretReader } from "../installations/secrets.ts";
-import type { ByAddress } from "../shell-rule.ts";
 
 interface Address {
   readonly host: string;

@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, it } from "vitest";
-import { recordOrigin } from "../../src/backup-context.ts";
 import { findLocalBackup } from "../../src/backups/folders.ts";
+import { recordOrigin } from "../../src/deployment/backup-context.ts";
 import { tempDir } from "../temp-dir.ts";
 
 async function openBackups() {

@@ -5,7 +5,7 @@ import { root } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { registerFirstLoadMetric, registerMetrics } from "../../../backup/src/agent/metrics.ts";
 import { registerStandbyMetrics } from "../../../backup/src/standby/metrics.ts";
-import { systemNames } from "../../src/systems.ts";
+import { systemNames } from "../../src/deployment/systems.ts";
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { restoreRequestOf } from "../../src/backups/restore-request.ts";
 import { urlOf } from "../../src/backups/settings.ts";
 import { checkSetup } from "../../src/backups/setup.ts";
-import { findSystem } from "../../src/systems.ts";
+import { findSystem } from "../../src/deployment/systems.ts";
 import { tempDir } from "../temp-dir.ts";
 
 describe("restore", () => {

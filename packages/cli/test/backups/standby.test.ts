@@ -8,10 +8,10 @@ import { keysIn, settingsIn } from "../../src/backups/settings.ts";
 import { checkSetup } from "../../src/backups/setup.ts";
 import { checkStandby } from "../../src/backups/standby-setup.ts";
 import { backupHealthOf } from "../../src/dashboard/health.ts";
-import { readManifests } from "../../src/manifests.ts";
+import { findSystem } from "../../src/deployment/systems.ts";
+import { readManifests } from "../../src/objects/manifests.ts";
 import { judgeOldStore, oldStoreWarnings } from "../../src/standby/old-store.ts";
-import { summaryText } from "../../src/summary.ts";
-import { findSystem } from "../../src/systems.ts";
+import { summaryText } from "../../src/status/summary.ts";
 import { tempDir } from "../temp-dir.ts";
 
 const system = await findSystem("kvstore");

@@ -1,12 +1,12 @@
 /** What the pages show of pods, faults and drills, from the objects of the API. */
 import { describe, expect, it } from "vitest";
+import { samplesOf } from "../../src/connection/metrics.ts";
 import { faultRow, podRow } from "../../src/dashboard/cards.ts";
 import { podsByGroup, wantedPods } from "../../src/dashboard/groups.ts";
 import { healthOf } from "../../src/dashboard/health.ts";
 import { formatLogLine } from "../../src/dashboard/log-line.ts";
 import { Rows } from "../../src/dashboard/rows.ts";
-import { samplesOf } from "../../src/metrics.ts";
-import { whyNotReady } from "../../src/why-not-ready.ts";
+import { whyNotReady } from "../../src/readiness/why-not-ready.ts";
 
 const ready = { conditions: [{ type: "Ready", status: "True" }] };
 const pod = (name, status = ready, labels = { app: "store" }, namespace = "shop") => ({

@@ -8,7 +8,7 @@ import type { ScenarioReport } from "@coracle/drill";
 import { createClient, fromKubeconfig, resources } from "@coracle/kube";
 import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { mineLess } from "./blockchain-miners.ts";
 import { typeHints, typeHintsByContext } from "./hints.ts";
 import { forgetfulDns, type Installation, install, type Outcome } from "./installation.ts";

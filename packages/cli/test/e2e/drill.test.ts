@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { DrillReport } from "@coracle/drill";
 import { poll, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 import { lost, startWriter } from "./writer.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { Finding } from "../../src/doctor/types.ts";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 
 const kubectl = program("kubectl");

@@ -4,7 +4,7 @@
  */
 import { createServer } from "node:net";
 import { expect } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import type { Installation } from "./installation.ts";
 
 export interface TakenPort {

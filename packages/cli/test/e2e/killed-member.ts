@@ -1,7 +1,7 @@
 /** Kills one member of a running chain. The leaders of the stores are killed in those systems' own drills. */
 import { poll } from "@coracle/testing";
 import { expect } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import type { Installation } from "./installation.ts";
 
 /** `victim` is a pod's name or role, and `members` matches the names of the `count` pods that have the chain. */

@@ -9,7 +9,7 @@ import { eventually, hasS3Server, program, type S3Server, startS3Server, testSee
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { callOnce, readStatus } from "../../../../systems/kvstore/dist/index.js";
 import { seededRandom } from "../../../../systems/kvstore/test/support/seeded-random.ts";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 
 /** One for each client, all over the slots. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { eventually, makeCertificate, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { type PageOptions, runPage } from "./page.ts";
 

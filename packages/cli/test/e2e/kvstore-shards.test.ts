@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { ShardsReport } from "@coracle/drill";
 import { eventually, makeCertificate, poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 
 let coracle: Installation;

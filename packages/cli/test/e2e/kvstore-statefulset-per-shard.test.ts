@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { eventually, poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 
 describe.runIf(program("helm") && program("kubectl"))("kvstore with a StatefulSet for each shard", () => {

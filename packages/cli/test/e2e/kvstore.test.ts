@@ -4,7 +4,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { poll, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type TakenPort, takePort, typeHints, typeHintsByContext } from "./hints.ts";
 import { type Installation, install } from "./installation.ts";
 import { lost, startWriter } from "./writer.ts";

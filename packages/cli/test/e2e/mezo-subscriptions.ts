@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { expect } from "vitest";
 import { feeds } from "../../../../packages/evm/test/tools/feeds.ts";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import type { Installation } from "./installation.ts";
 
 const SOON = { timeout: 240_000, interval: 200 };

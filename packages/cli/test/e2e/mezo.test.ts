@@ -9,7 +9,7 @@ import { libraries, program } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { makeObjects } from "../../../../systems/mezo/src/generated-manifests.ts";
 import { type Account, accountFromMnemonic } from "../../../../systems/mezo/src/keys/account.ts";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { expectBlocksAfterKill } from "./killed-member.ts";

@@ -5,7 +5,7 @@ import type { ScenarioReport } from "@coracle/drill";
 import { addressOfKey, fromHex, toHex } from "@coracle/evm";
 import { hasS3Server, poll, program, startS3Server } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { typeHints } from "./hints.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { expectBlocksAfterKill } from "./killed-member.ts";

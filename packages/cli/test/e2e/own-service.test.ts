@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { DrillReport } from "@coracle/drill";
 import { allowsPodNetworks, program, root } from "@coracle/testing";
 import { afterAll, beforeAll, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 
 let coracle: Installation;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isAlive } from "@coracle/cluster/identity";
 import { eventually, poll, program, until } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { type Installation, install } from "./installation.ts";
 
 let coracle: Installation;

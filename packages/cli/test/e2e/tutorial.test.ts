@@ -1,7 +1,7 @@
 /** Runs the tutorial's own commands. Before its last step, the store also serves the runbook for lost disks. */
 import { eventually, program, root } from "@coracle/testing";
 import { it, onTestFinished } from "vitest";
-import type { Summary } from "../../src/summary.ts";
+import type { Summary } from "../../src/status/summary.ts";
 import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { runPage } from "./page.ts";
 

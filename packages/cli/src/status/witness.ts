@@ -1,0 +1,142 @@
+/** What `coracle status` says about members whose disks are older than their witness says, or empty. */
+import { parseWitnessReport, WITNESS_PATH } from "@coracle/base/integrity";
+import { quoted } from "@coracle/base/quote";
+import { type KubeClient, nameOf } from "@coracle/kube";
+import type { BackupStatus } from "../backups/status.ts";
+import type { DataPod } from "../connection/data-pods.ts";
+import type { Details } from "../connection/details.ts";
+import { getFromPod } from "../connection/metrics.ts";
+import { namespaceOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { type ClusterRef, coracleCommand, kubectlCommand, targetFlags } from "../hints.ts";
+import { consentsFor, type MemberWitness } from "../member-consent.ts";
+
+/** Data that no running member has. */
+export interface DataLoss {
+  /** The members that wait for it. */
+  readonly members: readonly string[];
+  /** The pods whose volumes a restored copy waits for. */
+  readonly awaits?: readonly string[];
+  readonly restore: string;
+  /** Undefined if the system can't go on without the data. */
+  readonly acceptLoss?: string;
+  /** The same by `kubectl`, without checks or a copy. */
+  readonly accept?: string;
+}
+
+/** Leaves out the members that don't answer, and those of systems or releases without a witness. */
+export async function witnessesOf(kube: KubeClient, pods: readonly DataPod[]): Promise<MemberWitness[]> {
+  const answers = pods.map(async ({ pod, port }) => {
+    const report = parseWitnessReport(await getFromPod(kube, pod, port, WITNESS_PATH).catch(() => undefined));
+    return report ? [{ ...report, member: nameOf(pod) }] : [];
+  });
+  return (await Promise.all(answers)).flat();
+}
+
+export function witnessReason(members: readonly MemberWitness[], name: string): string | undefined {
+  const reasons = members.find(({ member }) => member === name)?.missing.map(({ reason }) => reason) ?? [];
+  return reasons.length > 0 ? `serves nobody: ${[...new Set(reasons)].join("; ")}` : undefined;
+}
+
+export function witnessWarnings(members: readonly MemberWitness[]): string[] {
+  const [first, ...others] = members.filter(({ problem }) => problem !== undefined);
+  if (!first) return [];
+  const names = [first, ...others].map(({ member }) => member).join(", ");
+  return [
+    `A loss of all disks may go unnoticed: ${names} can't use the ConfigMap ${first.configMap}: ${first.problem}`,
+  ];
+}
+
+interface Commands {
+  /** `coracle restore SYSTEM`, with the flags that select the installation. */
+  readonly restore: string;
+  readonly acceptLoss: string;
+  readonly skipEntry: string;
+  /** `kubectl`, with the flags that select the cluster and the namespace. */
+  readonly kubectl: string;
+  /** Whether the archive is encrypted. */
+  readonly needsKey?: boolean;
+}
+
+export function commandsFor(
+  deployment: SystemDeployment,
+  clusterRef: ClusterRef,
+  backups: BackupStatus | undefined,
+): Commands {
+  const command = (verb: string): string =>
+    `${coracleCommand(clusterRef.home)} ${verb} ${quoted(deployment.system.name)}${targetFlags(refOf(clusterRef, deployment))}`;
+  return {
+    needsKey: backups !== undefined && "keys" in backups,
+    restore: command("restore"),
+    acceptLoss: command("accept-loss"),
+    skipEntry: command("skip-entry"),
+    kubectl: `${kubectlCommand(clusterRef)} -n ${namespaceOf(deployment)}`,
+  };
+}
+
+/** Undefined while waiting helps. `isAnyReady` covers members that have no witness to report on. */
+export function dataLossOf(
+  members: readonly MemberWitness[],
+  isAnyReady: boolean,
+  commands: Commands,
+): DataLoss | undefined {
+  const consents = consentsFor(members, isAnyReady);
+  if (consents.length === 0) return undefined;
+  const [{ kubectl, acceptLoss }, restore] = [commands, restoreCommand(commands)];
+  const areAllShardsLost = consents.length === new Set(members.map(({ lease }) => lease)).size;
+  const restores = consents.flatMap(({ isOwnDataOnly, shard, members: names }) => {
+    if (isOwnDataOnly) return names.map((name) => `${restore} --only ${name}`);
+    return areAllShardsLost ? restore : `${restore} --shard ${shard}`;
+  });
+  const accepts = consents.flatMap(({ kind, name, words, needsRestart, members: names }) => [
+    `${kubectl} annotate --overwrite ${kind} ${name} ${words.join(" ")}`,
+    ...(needsRestart ? [`${kubectl} delete pod ${names.join(" ")}`] : []),
+  ]);
+  return {
+    members: consents.flatMap((consent) => consent.members),
+    ...awaitedBy(members),
+    restore: [...new Set(restores)].join(" && "),
+    acceptLoss,
+    accept: accepts.join(" && "),
+  };
+}
+
+function awaitedBy(members: readonly MemberWitness[]): Pick<DataLoss, "awaits"> {
+  const awaits = new Set(members.flatMap(({ missing }) => missing.flatMap((each) => each.awaits ?? [])));
+  return awaits.size > 0 ? { awaits: [...awaits].sort() } : {};
+}
+
+const lateVolumeLines = (awaits: readonly string[]): string[] => [
+  "A volume is missing",
+  `  The store may have been restored from snapshots, and waits for ${awaits.join(", ")}, whose data may be newer.`,
+  "  It goes on by itself once each pod runs on its own volume.",
+];
+
+const oldDiskLines = ({ members, restore }: DataLoss): string[] => [
+  "Data is missing",
+  `  The disks of ${members.join(", ")} are empty or old, and no running member has what they lack.`,
+  "  First wait for members that are down or starting, and look for the old volumes: they may have it.",
+  `  To restore the newest backup: ${restore}`,
+];
+
+export const dataLossLines = (loss: DataLoss): string[] => [
+  ...(loss.awaits ? lateVolumeLines(loss.awaits) : oldDiskLines(loss)),
+  ...(loss.accept
+    ? [
+        `  To go on without that data instead: ${loss.acceptLoss}`,
+        `  The same without checks or a copy: ${loss.accept}`,
+      ]
+    : []),
+];
+
+/** For a system whose members say `needsRestore` in their details. Undefined while any of them does not need one. */
+export function reportedLossOf(
+  pods: readonly { readonly name: string; readonly details?: Details }[],
+  commands: Commands,
+): DataLoss | undefined {
+  const members = pods.filter(({ details }) => details?.needsRestore !== undefined);
+  if (members.length === 0 || !members.every(({ details }) => details?.needsRestore)) return undefined;
+  return { members: members.map(({ name }) => name), restore: restoreCommand(commands) };
+}
+
+const restoreCommand = ({ restore, needsKey }: Commands): string =>
+  needsKey ? `${restore} --backup-key backup.key` : restore;
