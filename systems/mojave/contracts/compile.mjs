@@ -1,4 +1,4 @@
-// Compiles the contract into src/bridge/contract.ts. That file is committed, since solc takes longer to load than everything else to build; a
+// Compiles the contract into src/bridge/withdrawals/contract.ts. That file is committed, since solc takes longer to load than everything else to build; a
 // test compiles again and compares.
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -28,4 +28,5 @@ export function compiled() {
   return `// Made by contracts/compile.mjs from the Solidity beside it. Don't edit.\nexport const bitcoinWithdrawals = ${JSON.stringify(parts)} as const;\n`;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(here("../src/bridge/contract.ts"), compiled());
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  writeFileSync(here("../src/bridge/withdrawals/contract.ts"), compiled());

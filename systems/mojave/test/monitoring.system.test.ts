@@ -5,7 +5,7 @@ import { registerCapacityMetrics } from "@coracle/pod";
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { registerBridgeMetrics } from "../src/bridge/metrics.ts";
+import { registerBridgeMetrics } from "../src/bridge/status/metrics.ts";
 import { monitorData } from "../src/integrity/monitor.ts";
 import { registerCalls, registerMetrics as registerNode } from "../src/node/metrics.ts";
 import { registerMetrics as registerSequencer } from "../src/sequencer/metrics.ts";

@@ -3,8 +3,8 @@
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { encodeRlp, encodeWitness } from "@coracle/evm";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { withTransfers } from "../src/bridge/methods.ts";
-import type { RollupView } from "../src/bridge/rollup.ts";
+import type { RollupView } from "../src/bridge/ledger/rollup.ts";
+import { withTransfers } from "../src/bridge/status/methods.ts";
 import { withDeposits } from "../src/deposits/methods.ts";
 import { EXIT_METHODS } from "../src/exit/protocol.ts";
 import { namespaces } from "../src/options/rpc.ts";

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import { backendSource, fromInteger, type NodeService, serveRpc, toHex, toQuantity } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
-import { encodeJson } from "../src/bridge/draft.ts";
+import { encodeJson } from "../src/bridge/ledger/draft.ts";
 import { chainDirIn, recordsDirIn } from "../src/integrity/stores.ts";
 import { readNetwork } from "../src/network/network.ts";
 import { recordNames } from "../src/records/names.ts";

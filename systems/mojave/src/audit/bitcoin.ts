@@ -1,15 +1,15 @@
 /**
  * Reads the bridge's deposits and payments from Bitcoin's blocks, for the audit. This shares no code with the bridge's
  * own indexer, so that a bug there shows here. A vault is an address of the bridge. A payout is a transaction that
- * spends from it, and its tag names the withdrawals that it pays (`bridge/payout-tag.ts`).
+ * spends from it, and its tag names the withdrawals that it pays (`bridge/withdrawals/payout-tag.ts`).
  */
 
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, transactionsOf } from "../bitcoin/block.ts";
 import type { Bitcoin, BlockRef } from "../bitcoin/client.ts";
-import { DUST } from "../bridge/payout.ts";
-import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
-import { refundedBy } from "../bridge/refunds.ts";
+import { refundedBy } from "../bridge/deposits/refunds.ts";
+import { DUST } from "../bridge/ledger/payout.ts";
+import { payoutTagIn, vaultMoveIn } from "../bridge/withdrawals/payout-tag.ts";
 import { MojaveError } from "../errors.ts";
 import {
   type NamedAddresses,

@@ -7,9 +7,9 @@
  */
 import { type AuditReport, btc, type Cover, type Difference, markCovered } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
-import { COVER_ACCOUNT } from "../bridge/deposits.ts";
-import { DUST } from "../bridge/payout.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { COVER_ACCOUNT } from "../bridge/deposits/deposits.ts";
+import { DUST } from "../bridge/ledger/payout.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals/withdrawals.ts";
 import { maxOf, minOf } from "../fees/rate.ts";
 import { origins, WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { BitcoinSide } from "./bitcoin.ts";

@@ -2,8 +2,8 @@
 import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import { toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { scriptOf } from "../bridge/payout.ts";
-import { fingerprintOf } from "../bridge/payout-tag.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
+import { fingerprintOf } from "../bridge/withdrawals/payout-tag.ts";
 import { origins, WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { BitcoinSide, Payment } from "./bitcoin.ts";
 import type { MintEntry, RollupSide } from "./rollup.ts";

@@ -3,9 +3,9 @@
 import { type AuditReport, btc, type Difference } from "@coracle/bridge";
 import { EMPTY, toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { scriptOf } from "../bridge/payout.ts";
-import { refundOrders } from "../bridge/refunds.ts";
-import { unsweptAt } from "../bridge/unswept.ts";
+import { refundOrders } from "../bridge/deposits/refunds.ts";
+import { unsweptAt } from "../bridge/deposits/unswept.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
 import { ownTakeoverHeight } from "../forced/takeovers.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { recordNames, textIn } from "../records/names.ts";

@@ -1,7 +1,7 @@
 /** Reads the bridge's mints and withdrawals from the rollup's blocks and state, for the audit. */
 import { areEqual, type ChainView, EMPTY_ROOT, type Hash, mayContain, toHex } from "@coracle/evm";
-import { withdrawalCount } from "../bridge/cursors.ts";
-import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals.ts";
+import { withdrawalCount } from "../bridge/ledger/cursors.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal, withdrawalsIn } from "../bridge/withdrawals/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
 import { firstHeight } from "../records/first-height.ts";
 import { decodeMint, nextMintNumber, origins } from "../records/mints.ts";

@@ -4,9 +4,9 @@
  */
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
 import type { BitcoinTransaction } from "../bitcoin/block.ts";
-import { COVER_ACCOUNT } from "../bridge/deposits.ts";
-import { payoutTagIn, REFUND } from "../bridge/payout-tag.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { COVER_ACCOUNT } from "../bridge/deposits/deposits.ts";
+import { payoutTagIn, REFUND } from "../bridge/withdrawals/payout-tag.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals/withdrawals.ts";
 
 /** Every address that the bridge has named. */
 export interface NamedAddresses {

@@ -19,21 +19,21 @@ import {
 import { MojaveError } from "../errors.ts";
 import { activationIn } from "../records/activation.ts";
 import { recordNames } from "../records/names.ts";
-import { announceChecks } from "./announce.ts";
-import { connectBlock, undoAbove } from "./connect-block.ts";
+import { announceChecks } from "./blocks/announce.ts";
+import { connectBlock, undoAbove } from "./blocks/connect-block.ts";
+import { RecentBlocks } from "./blocks/recent-blocks.ts";
+import { beginRescan, rescan } from "./blocks/rescan.ts";
+import { upgradeRecords } from "./blocks/upgrade.ts";
 import { type BridgeContext, commit, vaultsOf } from "./context.ts";
-import { encodeCursor, nextIndexed } from "./cursors.ts";
-import { Draft, totalsIn } from "./draft.ts";
-import { Payer } from "./payer.ts";
-import { matchPayments } from "./payments.ts";
+import { encodeCursor, nextIndexed } from "./ledger/cursors.ts";
+import { Draft, totalsIn } from "./ledger/draft.ts";
+import { matchPayments } from "./ledger/payments.ts";
+import { activeScript, vaultWith } from "./ledger/vaults.ts";
+import { addWithdrawal, outcomeOf } from "./ledger/withdrawal-queue.ts";
+import { Payer } from "./payouts/payer.ts";
 import { problemChange, report } from "./problems.ts";
-import { RecentBlocks } from "./recent-blocks.ts";
-import { Refunder } from "./refunder.ts";
-import { beginRescan, rescan } from "./rescan.ts";
-import { Sweeper } from "./sweeper.ts";
-import { upgradeRecords } from "./upgrade.ts";
-import { activeScript, vaultWith } from "./vaults.ts";
-import { addWithdrawal, outcomeOf } from "./withdrawal-queue.ts";
+import { Refunder } from "./sweeps/refunder.ts";
+import { Sweeper } from "./sweeps/sweeper.ts";
 
 /** The number of rollup blocks, and of withdrawals, to index before yielding to the event loop. */
 const BLOCKS_AT_ONCE = 250n;

@@ -5,12 +5,12 @@
 
 import type { Bitcoin } from "../bitcoin/client.ts";
 import type { Term } from "../leader/task.ts";
-import type { Draft, YieldNow } from "./draft.ts";
-import type { FeeWallet } from "./fee-wallet.ts";
-import { KEY_INPUT_SIZE } from "./plan.ts";
-import type { RollupView } from "./rollup.ts";
-import type { Vaults } from "./vaults.ts";
-import type { Wallet } from "./wallet.ts";
+import type { Draft, YieldNow } from "./ledger/draft.ts";
+import { KEY_INPUT_SIZE } from "./ledger/plan.ts";
+import type { RollupView } from "./ledger/rollup.ts";
+import type { Vaults } from "./ledger/vaults.ts";
+import type { FeeWallet } from "./transactions/fee-wallet.ts";
+import type { Wallet } from "./transactions/wallet.ts";
 
 export interface BridgeContext extends Pick<Term, "records" | "record" | "logger"> {
   readonly bitcoin: Bitcoin;

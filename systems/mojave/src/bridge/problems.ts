@@ -2,8 +2,8 @@
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";
 import type { BridgeContext } from "./context.ts";
-import { decodeJson, encodeJson } from "./draft.ts";
-import { scannedHeight } from "./payout.ts";
+import { decodeJson, encodeJson } from "./ledger/draft.ts";
+import { scannedHeight } from "./ledger/payout.ts";
 
 /** The kinds of problems, at most one of each, with the prefix of their texts in the status. */
 const SUBJECTS = {

@@ -1,8 +1,8 @@
 /** What the bridge owes beyond what it holds. While there is any, payouts stop: they would go to whoever asks first. */
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import type { Records } from "../records/records.ts";
-import { totalsIn } from "./draft.ts";
-import { advancedFees } from "./payments.ts";
+import { totalsIn } from "./ledger/draft.ts";
+import { advancedFees } from "./ledger/payments.ts";
 import { problemIn } from "./problems.ts";
 
 /** In wei. Undefined while the totals are stale. 0 does not mean that they are complete. */

@@ -9,12 +9,12 @@ import { DEFAULT_CONFIRMATIONS, DEFAULT_MAX_FEE_RATE, walletOf } from "../settle
 import { onSameChain } from "../settlement/same-chain.ts";
 import { settledHeight } from "../settlement/status.ts";
 import { Bridge } from "./bridge.ts";
-import { feeWalletOf } from "./fee-wallet.ts";
-import { MAX_INPUTS } from "./plan.ts";
-import { type BackingOptions, refuseNewSingleKeyBridge, requirePreconditions } from "./preconditions.ts";
-import { rollupOf } from "./rollup.ts";
-import type { Vaults } from "./vaults.ts";
-import { openWallet } from "./wallet.ts";
+import { MAX_INPUTS } from "./ledger/plan.ts";
+import { rollupOf } from "./ledger/rollup.ts";
+import type { Vaults } from "./ledger/vaults.ts";
+import { feeWalletOf } from "./transactions/fee-wallet.ts";
+import { openWallet } from "./transactions/wallet.ts";
+import { type BackingOptions, refuseNewSingleKeyBridge, requirePreconditions } from "./withdrawals/preconditions.ts";
 
 export interface BridgeOptions extends BackingOptions {
   readonly bitcoin: Bitcoin;

@@ -5,12 +5,12 @@ import type { Bytes } from "@coracle/evm";
 import { readTransaction } from "../bitcoin/block.ts";
 import { codeOf, messageOf } from "../errors.ts";
 import { type BridgeContext, vaultsOf } from "./context.ts";
-import { scannedHeight } from "./payout.ts";
-import type { UnsignedTransaction } from "./plan.ts";
+import { scannedHeight } from "./ledger/payout.ts";
+import type { UnsignedTransaction } from "./ledger/plan.ts";
+import type { SigningProposal } from "./ledger/vaults.ts";
 import { report } from "./problems.ts";
-import { assertSums } from "./sums.ts";
-import type { SigningProposal } from "./vaults.ts";
-import { withoutSignatures } from "./wallet.ts";
+import { assertSums } from "./transactions/sums.ts";
+import { withoutSignatures } from "./transactions/wallet.ts";
 
 /** Signers read Bitcoin on their own, and often lag by a few seconds. So the first refusals are retried at once. */
 const QUICK_ATTEMPTS = 4;

@@ -9,7 +9,7 @@
  * All amounts are in gwei.
  */
 import { type Address, EMPTY, fromHex, fromInteger, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
-import { type Draft, decodeJson, PRESENT } from "../bridge/draft.ts";
+import { type Draft, decodeJson, PRESENT } from "../bridge/ledger/draft.ts";
 import { GWEI_PER_SATOSHI } from "../records/mints.ts";
 import type { RecordChange, RecordStore, Records } from "../records/records.ts";
 

@@ -13,12 +13,12 @@ import {
   encodeLocator,
   startLocator,
 } from "../bitcoin/follow.ts";
-import { sumOf } from "../bridge/coins.ts";
-import { visitBlock } from "../bridge/connect-block.ts";
-import { accountIn, isCover, receivedIn } from "../bridge/deposits.ts";
-import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/draft.ts";
-import { paymentsIn } from "../bridge/payments.ts";
-import { payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
+import { visitBlock } from "../bridge/blocks/connect-block.ts";
+import { accountIn, isCover, receivedIn } from "../bridge/deposits/deposits.ts";
+import { sumOf } from "../bridge/ledger/coins.ts";
+import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/ledger/draft.ts";
+import { paymentsIn } from "../bridge/ledger/payments.ts";
+import { payoutTagIn, vaultMoveIn } from "../bridge/withdrawals/payout-tag.ts";
 import { addForced, findForced, undoForced } from "../forced/queue.ts";
 import type { Activation } from "../records/activation.ts";
 import { GWEI_PER_SATOSHI } from "../records/mints.ts";

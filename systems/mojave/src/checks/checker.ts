@@ -27,10 +27,10 @@ import {
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
 import { networkOf } from "../bitcoin/keys.ts";
-import { COVER_ACCOUNT } from "../bridge/deposits.ts";
-import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/draft.ts";
-import { scriptOf } from "../bridge/payout.ts";
-import { type RollupView, rollupOf } from "../bridge/rollup.ts";
+import { COVER_ACCOUNT } from "../bridge/deposits/deposits.ts";
+import { Draft, decodeJson, encodeJson, type YieldNow } from "../bridge/ledger/draft.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
+import { type RollupView, rollupOf } from "../bridge/ledger/rollup.ts";
 import { BlockRejectedError } from "../errors.ts";
 import { decideInclusion } from "../forced/inclusion.ts";
 import { type ForcedTransaction, firstForced, forcedQueueChanges, isWaiting, neededHeight } from "../forced/queue.ts";

@@ -1,7 +1,7 @@
 /** Adds the rollup's mints and withdrawals to the sums in `accounting.ts`. Refuses nothing: `deficitOf` judges. */
 import { areEqual, type Bytes, fromHex, fromInteger, type Withdrawal as Mint, toHex, toInteger } from "@coracle/evm";
-import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/draft.ts";
-import type { IncludedWithdrawal } from "../bridge/rollup.ts";
+import { type Draft, decodeJson, encodeJson, PRESENT } from "../bridge/ledger/draft.ts";
+import type { IncludedWithdrawal } from "../bridge/ledger/rollup.ts";
 import { type Activation, activationIn, appendActivationPiece } from "../records/activation.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import { numberOf } from "../records/names.ts";

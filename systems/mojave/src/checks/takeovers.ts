@@ -1,7 +1,7 @@
 /** The takeovers that a node has seen in Bitcoin's confirmed blocks. It needs them to accept the new key's blocks. */
 import { type Address, type Bytes, decodeRlp, encodeRlp, toHex, toInteger } from "@coracle/evm";
 import type { BitcoinBlock } from "../bitcoin/block.ts";
-import type { Draft } from "../bridge/draft.ts";
+import type { Draft } from "../bridge/ledger/draft.ts";
 import type { Successor } from "../leader/key-history.ts";
 import type { Records } from "../records/records.ts";
 import { takeoversIn, takesOver } from "../settlement/takeover.ts";

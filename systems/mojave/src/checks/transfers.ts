@@ -5,9 +5,9 @@
 import type { Transfer } from "@coracle/bridge";
 import { fromHex, toChecksumAddress, toHex } from "@coracle/evm";
 import { networkOf } from "../bitcoin/keys.ts";
-import { decodeJson } from "../bridge/draft.ts";
-import { DUST, scriptOf } from "../bridge/payout.ts";
-import type { IncludedWithdrawal, RollupView } from "../bridge/rollup.ts";
+import { decodeJson } from "../bridge/ledger/draft.ts";
+import { DUST, scriptOf } from "../bridge/ledger/payout.ts";
+import type { IncludedWithdrawal, RollupView } from "../bridge/ledger/rollup.ts";
 import { MojaveError } from "../errors.ts";
 import type { Activation } from "../records/activation.ts";
 import { GWEI_PER_SATOSHI } from "../records/mints.ts";

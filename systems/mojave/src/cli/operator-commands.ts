@@ -3,8 +3,8 @@
 import { writeOut } from "@coracle/base/terminal";
 import { healthLines, type Transfer, transferText } from "@coracle/bridge";
 import type { Command } from "commander";
-import type { BridgeStatus } from "../bridge/status.ts";
-import type { UnsweptCoin } from "../bridge/unswept.ts";
+import type { UnsweptCoin } from "../bridge/deposits/unswept.ts";
+import type { BridgeStatus } from "../bridge/status/status.ts";
 import type { RefundOrder } from "../deposits/service.ts";
 import type { Switchover } from "../operator/calls.ts";
 import { callOperator, textOf } from "../operator/client.ts";

@@ -1,6 +1,6 @@
 /** Keeps a signer's ledger (`liabilities.ts`) up to date with the journals of the two chains. */
 import type { Bytes } from "@coracle/evm";
-import type { YieldNow } from "../bridge/draft.ts";
+import type { YieldNow } from "../bridge/ledger/draft.ts";
 import {
   addDeposit,
   addMint,

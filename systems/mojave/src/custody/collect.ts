@@ -5,7 +5,7 @@
 import { anySignal, pause } from "@coracle/base/async";
 import type { Bytes } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
-import type { YieldNow } from "../bridge/draft.ts";
+import type { YieldNow } from "../bridge/ledger/draft.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import type { VaultInput } from "./inputs.ts";
 import { printable, type RemoteSigner, type SignRequest } from "./protocol.ts";

@@ -5,14 +5,15 @@
  *    amount, and may lie. But the signature covers the coin's script and amount (BIP 341), so it is then worthless.
  * 2. A coin at a vault's address is looked up in a block that the signer has read. It is unswept only if the signer has
  *    not counted it in the reserves, and its account is the one that its own transaction names.
- * 3. A refund goes only to the address that this signer's operator has approved for that payment. `bridge/refunds.ts`
- *    says why Bitcoin confirms one at most.
+ * 3. A refund goes only to the address that this signer's operator has approved for that payment.
+ *    `bridge/deposits/refunds.ts` says why Bitcoin confirms one at most.
  */
 import { type Bytes, fromHex } from "@coracle/evm";
 import { type BitcoinBlock, parseOutpoint, transactionsOf } from "../bitcoin/block.ts";
-import { type CoinOrder, sumOf } from "../bridge/coins.ts";
-import { accountIn } from "../bridge/deposits.ts";
-import type { UnsignedTransaction } from "../bridge/plan.ts";
+import { accountIn } from "../bridge/deposits/deposits.ts";
+import { type CoinOrder, sumOf } from "../bridge/ledger/coins.ts";
+import type { UnsignedTransaction } from "../bridge/ledger/plan.ts";
+import { type SigningProposal, vaultWith } from "../bridge/ledger/vaults.ts";
 import {
   isReached,
   planCoinRefund,
@@ -20,8 +21,7 @@ import {
   planForward,
   type SweepInput,
   type SweepOptions,
-} from "../bridge/sweep-plan.ts";
-import { type SigningProposal, vaultWith } from "../bridge/vaults.ts";
+} from "../bridge/sweeps/sweep-plan.ts";
 import type { Liabilities } from "./liabilities.ts";
 import type { VaultState } from "./reader.ts";
 

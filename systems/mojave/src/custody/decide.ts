@@ -9,15 +9,21 @@
 
 import { btc } from "@coracle/bridge";
 import { toChecksumAddress } from "@coracle/evm";
-import { canHaveChild, planChild } from "../bridge/child.ts";
-import { decodeChild } from "../bridge/child-proposal.ts";
-import { sumOf } from "../bridge/coins.ts";
-import { withLimitInForce } from "../bridge/fee-limit.ts";
-import { paymentsIn } from "../bridge/payments.ts";
-import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/plan.ts";
-import { planVaultMove } from "../bridge/vault-moves.ts";
-import { type SigningProposal, type Vault, type VaultCoinOrder, vaultCoinOrder, vaultWith } from "../bridge/vaults.ts";
-import { withoutSignatures } from "../bridge/wallet.ts";
+import { sumOf } from "../bridge/ledger/coins.ts";
+import { paymentsIn } from "../bridge/ledger/payments.ts";
+import { type PendingWithdrawal, planPayout, type UnsignedTransaction } from "../bridge/ledger/plan.ts";
+import {
+  type SigningProposal,
+  type Vault,
+  type VaultCoinOrder,
+  vaultCoinOrder,
+  vaultWith,
+} from "../bridge/ledger/vaults.ts";
+import { canHaveChild, planChild } from "../bridge/transactions/child.ts";
+import { decodeChild } from "../bridge/transactions/child-proposal.ts";
+import { planVaultMove } from "../bridge/transactions/vault-moves.ts";
+import { withoutSignatures } from "../bridge/transactions/wallet.ts";
+import { withLimitInForce } from "../bridge/withdrawals/fee-limit.ts";
 import { WEI_PER_SATOSHI } from "../records/mints.ts";
 import { forForward, forRefund, type SweepFacts } from "./decide-sweep.ts";
 import { type Liabilities, withdrawalsPaidBy } from "./liabilities.ts";

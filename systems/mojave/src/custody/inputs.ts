@@ -1,9 +1,9 @@
 /** The signature hashes and witnesses for spending the bridge's Taproot multisig outputs (vaults). */
 import { type Bytes, EMPTY } from "@coracle/evm";
 import { tapLeafHash } from "@scure/btc-signer/payment.js";
-import type { UnsignedTransaction } from "../bridge/plan.ts";
-import { type Quorum, type SpendInfo, vaultWith } from "../bridge/vaults.ts";
-import { signatureHashes } from "../bridge/wallet.ts";
+import type { UnsignedTransaction } from "../bridge/ledger/plan.ts";
+import { type Quorum, type SpendInfo, vaultWith } from "../bridge/ledger/vaults.ts";
+import { signatureHashes } from "../bridge/transactions/wallet.ts";
 import { MojaveError } from "../errors.ts";
 import type { Custody } from "./setting.ts";
 

@@ -10,12 +10,12 @@
  */
 
 import { areEqual, type Bytes, EMPTY, toHex } from "@coracle/evm";
-import type { Payment } from "../bridge/payments.ts";
-import { fingerprintOf, REFUND } from "../bridge/payout-tag.ts";
-import type { PendingWithdrawal } from "../bridge/plan.ts";
-import { refundedDeposit } from "../bridge/refunds.ts";
-import type { IncludedWithdrawal } from "../bridge/rollup.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { refundedDeposit } from "../bridge/deposits/refunds.ts";
+import type { Payment } from "../bridge/ledger/payments.ts";
+import type { PendingWithdrawal } from "../bridge/ledger/plan.ts";
+import type { IncludedWithdrawal } from "../bridge/ledger/rollup.ts";
+import { fingerprintOf, REFUND } from "../bridge/withdrawals/payout-tag.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals/withdrawals.ts";
 import { GWEI_PER_SATOSHI, origins } from "../records/mints.ts";
 import type { Deposit, VaultSpend, VaultState } from "./reader.ts";
 import type { SettledMint } from "./transfers.ts";

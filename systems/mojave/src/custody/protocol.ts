@@ -2,9 +2,9 @@
 
 import type { Bytes } from "@coracle/evm";
 import { tagSchnorr } from "@scure/btc-signer/utils.js";
-import { MAX_PAYMENTS } from "../bridge/plan.ts";
-import { STRAY_ID } from "../bridge/refunds.ts";
-import type { CoinSource, SigningProposal, Vault } from "../bridge/vaults.ts";
+import { STRAY_ID } from "../bridge/deposits/refunds.ts";
+import { MAX_PAYMENTS } from "../bridge/ledger/plan.ts";
+import type { CoinSource, SigningProposal, Vault } from "../bridge/ledger/vaults.ts";
 import { MojaveError } from "../errors.ts";
 
 /** Its parameters are `[SignRequest]`, and its result is a `SignAnswer`. */

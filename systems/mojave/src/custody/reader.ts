@@ -7,13 +7,13 @@ import { areEqual, type Bytes } from "@coracle/evm";
 import { type BitcoinBlock, type BitcoinTransaction, eachTransaction, outpointOf } from "../bitcoin/block.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockLocator, type BlockSource, blockByBlock, startLocator } from "../bitcoin/follow.ts";
-import { type Coin, sumOf } from "../bridge/coins.ts";
-import { accountIn, receivedIn } from "../bridge/deposits.ts";
-import { lateDepositsIn } from "../bridge/late-deposits.ts";
-import { type Payment, paymentsIn } from "../bridge/payments.ts";
-import { type PayoutTag, payoutTagIn, vaultMoveIn } from "../bridge/payout-tag.ts";
-import type { LateDeposit } from "../bridge/vault-moves.ts";
-import { extendsPayoutChain, isAt } from "../bridge/vaults.ts";
+import { accountIn, receivedIn } from "../bridge/deposits/deposits.ts";
+import { lateDepositsIn } from "../bridge/deposits/late-deposits.ts";
+import { type Coin, sumOf } from "../bridge/ledger/coins.ts";
+import { type Payment, paymentsIn } from "../bridge/ledger/payments.ts";
+import { extendsPayoutChain, isAt } from "../bridge/ledger/vaults.ts";
+import type { LateDeposit } from "../bridge/transactions/vault-moves.ts";
+import { type PayoutTag, payoutTagIn, vaultMoveIn } from "../bridge/withdrawals/payout-tag.ts";
 import { Journal } from "../records/journal.ts";
 
 export interface Deposit {

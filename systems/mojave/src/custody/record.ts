@@ -6,8 +6,8 @@
 import { type Bytes, toHex } from "@coracle/evm";
 import { decodeLocator } from "../bitcoin/follow.ts";
 import { bitcoinKey, taprootOf } from "../bitcoin/keys.ts";
-import { KEY_INPUT_SIZE } from "../bridge/plan.ts";
-import { rotatedScripts, type Vaults, vaultWith } from "../bridge/vaults.ts";
+import { KEY_INPUT_SIZE } from "../bridge/ledger/plan.ts";
+import { rotatedScripts, type Vaults, vaultWith } from "../bridge/ledger/vaults.ts";
 import { MojaveError } from "../errors.ts";
 import { successorsIn } from "../leader/key-history.ts";
 import { keyHistoryIn } from "../leader/rotation.ts";

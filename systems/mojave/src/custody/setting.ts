@@ -10,9 +10,9 @@ import { type Bytes, toHex } from "@coracle/evm";
 import { p2tr, p2tr_ms, TaprootControlBlock, taprootNumsKey } from "@scure/btc-signer";
 import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import { networkOf } from "../bitcoin/keys.ts";
-import { scriptOf } from "../bridge/payout.ts";
-import { KEY_INPUT_SIZE } from "../bridge/plan.ts";
-import type { Quorum, Vault } from "../bridge/vaults.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
+import { KEY_INPUT_SIZE } from "../bridge/ledger/plan.ts";
+import type { Quorum, Vault } from "../bridge/ledger/vaults.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 
 export interface Custody {

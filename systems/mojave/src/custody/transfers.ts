@@ -1,9 +1,9 @@
 /** The mints and withdrawals of the rollup's blocks that a signer has derived from Bitcoin and executed. */
 
 import { type Address, areEqual, type Bytes, type Chain, EMPTY, EMPTY_ROOT, mayContain } from "@coracle/evm";
-import type { YieldNow } from "../bridge/draft.ts";
-import type { IncludedWithdrawal } from "../bridge/rollup.ts";
-import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals.ts";
+import type { YieldNow } from "../bridge/ledger/draft.ts";
+import type { IncludedWithdrawal } from "../bridge/ledger/rollup.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../bridge/withdrawals/withdrawals.ts";
 import { MojaveError } from "../errors.ts";
 import { Journal } from "../records/journal.ts";
 import { isActive } from "../rules/rules.ts";

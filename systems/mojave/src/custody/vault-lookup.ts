@@ -4,7 +4,7 @@
  */
 import { fromHex } from "@coracle/evm";
 import type { BlockSource } from "../bitcoin/follow.ts";
-import { Draft } from "../bridge/draft.ts";
+import { Draft } from "../bridge/ledger/draft.ts";
 import { decodePayload } from "../data/payload.ts";
 import { codeOf } from "../errors.ts";
 import { type Activation, activationIn, appendActivationPiece } from "../records/activation.ts";

@@ -1,8 +1,8 @@
 /** The leader's side of the bridge's multisig addresses (vaults): gathers signatures and assembles the transaction. */
 import { areEqual, type Bytes } from "@coracle/evm";
-import type { UnsignedTransaction } from "../bridge/plan.ts";
-import type { SigningProposal, Vault, Vaults } from "../bridge/vaults.ts";
-import { keySigner, withoutSignatures, withWitnesses } from "../bridge/wallet.ts";
+import type { UnsignedTransaction } from "../bridge/ledger/plan.ts";
+import type { SigningProposal, Vault, Vaults } from "../bridge/ledger/vaults.ts";
+import { keySigner, withoutSignatures, withWitnesses } from "../bridge/transactions/wallet.ts";
 import { type CollectOptions, collect } from "./collect.ts";
 import { inputsOf, witnessOf } from "./inputs.ts";
 import { acceptanceOf, type RemoteSigner } from "./protocol.ts";

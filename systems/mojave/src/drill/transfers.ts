@@ -6,8 +6,8 @@ import { randomBytes } from "node:crypto";
 import { type AuditReport, auditText } from "@coracle/bridge";
 import { DrillError, type ScenarioContext, type ScenarioVerdict } from "@coracle/drill";
 import { type DevelopmentAccount, randomAccounts, signTransaction, toHex } from "@coracle/evm";
-import type { BridgeStatus } from "../bridge/status.ts";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../bridge/withdrawals.ts";
+import type { BridgeStatus } from "../bridge/status/status.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../bridge/withdrawals/withdrawals.ts";
 import type { Members } from "./members.ts";
 import { TestBitcoin } from "./test-bitcoin.ts";
 

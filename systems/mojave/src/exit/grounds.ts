@@ -8,7 +8,7 @@
  * commitment after each valid one, or by outbidding each claim with a payout of their own.
  */
 import { type Address, areEqual, toChecksumAddress } from "@coracle/evm";
-import type { Quorum } from "../bridge/vaults.ts";
+import type { Quorum } from "../bridge/ledger/vaults.ts";
 import { type RollupProgress, SILENCE_BLOCKS } from "../node/progress.ts";
 import type { TakeoverTerms } from "../settlement/takeover.ts";
 

@@ -3,8 +3,8 @@
  * first, as the leader's would be. So a stranger can't hold others up by having only his own paid. It passes the same
  * checks as the leader's (`custody/decide.ts`) and spends the same head, so Bitcoin confirms only one of the two.
  */
-import { planPayout } from "../bridge/plan.ts";
-import { vaultWith } from "../bridge/vaults.ts";
+import { planPayout } from "../bridge/ledger/plan.ts";
+import { vaultWith } from "../bridge/ledger/vaults.ts";
 import { dueWithdrawal, orderOf, type SignerView } from "../custody/decide.ts";
 import { highestAffordable } from "../fees/rate.ts";
 import { OVERDUE_BLOCKS } from "../fees/wait.ts";

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { jsonRpc } from "@coracle/base/json-rpc";
 import type { Bytes } from "@coracle/evm";
-import type { Quorum, Vault } from "../bridge/vaults.ts";
+import type { Quorum, Vault } from "../bridge/ledger/vaults.ts";
 import { collect, type Signatures } from "../custody/collect.ts";
 import { MAX_ANSWER_BYTES, printable } from "../custody/protocol.ts";
 import { parseCustody } from "../custody/setting.ts";

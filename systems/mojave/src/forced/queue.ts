@@ -8,8 +8,8 @@
  */
 import { type Bytes, decodeRlp, encodeRlp, type Header, toInteger } from "@coracle/evm";
 import { type BitcoinBlock, containsBytes, timeOf } from "../bitcoin/block.ts";
-import { visitBlock } from "../bridge/connect-block.ts";
-import { type Draft, PRESENT, walk, type YieldNow } from "../bridge/draft.ts";
+import { visitBlock } from "../bridge/blocks/connect-block.ts";
+import { type Draft, PRESENT, walk, type YieldNow } from "../bridge/ledger/draft.ts";
 import { bitcoinReferenceOf } from "../leader/epoch.ts";
 import { recordNames } from "../records/names.ts";
 import type { RecordChange, Records } from "../records/records.ts";

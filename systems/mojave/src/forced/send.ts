@@ -9,7 +9,7 @@ import { BitcoinError } from "../bitcoin/errors.ts";
 import { networkOf } from "../bitcoin/keys.ts";
 import type { Call } from "../bitcoin/rpc.ts";
 import { TAPROOT } from "../bitcoin/taproot.ts";
-import { scriptOf } from "../bridge/payout.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
 import { MojaveError } from "../errors.ts";
 import { CONFIRMATION_TARGET } from "../fees/wait.ts";
 import { forcedScript } from "./envelope.ts";

@@ -5,8 +5,8 @@
  */
 import { areEqual, type Bytes, decodeRlp, encodeRlp, fromHex, toChecksumAddress, toHex, toInteger } from "@coracle/evm";
 import type { ChainUpdate } from "../bitcoin/follow.ts";
-import type { Draft } from "../bridge/draft.ts";
-import { scannedHeight } from "../bridge/payout.ts";
+import type { Draft } from "../bridge/ledger/draft.ts";
+import { scannedHeight } from "../bridge/ledger/payout.ts";
 import { custodyIn } from "../custody/record.ts";
 import { scriptsOf } from "../custody/setting.ts";
 import { isSameSuccessor, type Successor, successorsIn } from "../leader/key-history.ts";

@@ -11,7 +11,7 @@ import {
   nextBlocks,
   startLocator,
 } from "../bitcoin/follow.ts";
-import { Draft, type YieldNow } from "../bridge/draft.ts";
+import { Draft, type YieldNow } from "../bridge/ledger/draft.ts";
 import { messageOf } from "../errors.ts";
 import type { BitcoinGate } from "../leader/gate.ts";
 import type { LeaderTask, Term } from "../leader/task.ts";

@@ -13,7 +13,7 @@ import {
 } from "@coracle/evm";
 import { parseJson, readText } from "@coracle/kube/text";
 import type { Logger } from "@coracle/pod";
-import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withWithdrawals } from "../bridge/withdrawals/withdrawals.ts";
 import { MojaveError, messageOf } from "../errors.ts";
 import { ON_CHAIN_RULES } from "../rules/rules.ts";
 

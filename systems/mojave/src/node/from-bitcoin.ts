@@ -6,7 +6,7 @@ import type { Logger } from "@coracle/pod";
 import type { Bitcoin } from "../bitcoin/client.ts";
 import { BitcoinError } from "../bitcoin/errors.ts";
 import { type BlockSource, confirmed } from "../bitcoin/follow.ts";
-import { FEE_LIMIT_BLOCKS } from "../bridge/fee-limit.ts";
+import { FEE_LIMIT_BLOCKS } from "../bridge/withdrawals/fee-limit.ts";
 import { checkerStoreIn } from "../checks/accounting.ts";
 import { depositScriptBefore } from "../checks/bitcoin.ts";
 import type { Checker, CheckSettings } from "../checks/checker.ts";

@@ -1,7 +1,7 @@
 /** A node's `moj_getTransfers`. It works while all sequencers are gone. */
 import type { NodeService } from "@coracle/evm";
-import { GET_TRANSFERS, withRpcErrors } from "../bridge/methods.ts";
-import { rollupOf } from "../bridge/rollup.ts";
+import { rollupOf } from "../bridge/ledger/rollup.ts";
+import { GET_TRANSFERS, withRpcErrors } from "../bridge/status/methods.ts";
 import { checkerStoreIn } from "../checks/accounting.ts";
 import type { Checker } from "../checks/checker.ts";
 import { checkedTransfers } from "../checks/transfers.ts";

@@ -3,9 +3,9 @@
 import { pause } from "@coracle/base/async";
 import { fromInteger } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { rollupOf } from "../bridge/rollup.ts";
-import { bridgeStatus } from "../bridge/status.ts";
-import { findTransfers } from "../bridge/transfers.ts";
+import { rollupOf } from "../bridge/ledger/rollup.ts";
+import { bridgeStatus } from "../bridge/status/status.ts";
+import { findTransfers } from "../bridge/status/transfers.ts";
 import { custodyRecords } from "../custody/record.ts";
 import { acceptRefund } from "../deposits/requests.ts";
 import { MojaveError, messageOf } from "../errors.ts";

@@ -3,8 +3,8 @@
 import { setImmediate } from "node:timers/promises";
 import { addressOfKey, areEqual, type Bytes, toChecksumAddress } from "@coracle/evm";
 import type { Bitcoin } from "../bitcoin/client.ts";
-import { unspentCoins } from "../bridge/coins.ts";
-import { rotatedScripts } from "../bridge/vaults.ts";
+import { unspentCoins } from "../bridge/ledger/coins.ts";
+import { rotatedScripts } from "../bridge/ledger/vaults.ts";
 import { custodyIn } from "../custody/record.ts";
 import { parseCustody } from "../custody/setting.ts";
 import { MojaveError } from "../errors.ts";

@@ -2,8 +2,8 @@
 import { describeSlow } from "@coracle/base/slow-members";
 import type { BridgeHealth } from "@coracle/bridge";
 import { toChecksumAddress, toHex } from "@coracle/evm";
-import { bridgeHealth, deferredWithdrawals, overdueWithdrawal } from "../bridge/health.ts";
-import { rollupOf } from "../bridge/rollup.ts";
+import { rollupOf } from "../bridge/ledger/rollup.ts";
+import { bridgeHealth, deferredWithdrawals, overdueWithdrawal } from "../bridge/status/health.ts";
 import { epochOf } from "../leader/epoch.ts";
 import { accountsIn } from "../leader/rotation.ts";
 import type { Failure } from "../leader/supervisor.ts";

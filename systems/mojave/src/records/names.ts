@@ -67,17 +67,17 @@ export const recordNames = {
   deposit: (id: string) => `deposit/${id}`,
   /** A coin that was spent at this height of Bitcoin, until that is final. */
   spent: (height: number, outpoint: string) => `${numbered("spent")(BigInt(height))}/${outpoint}`,
-  /** A deposit that is not credited as usual, by why and by its transaction (`bridge/deposits.ts`). */
+  /** A deposit that is not credited as usual, by why and by its transaction (`bridge/deposits/deposits.ts`). */
   uncredited: (why: "confirming" | "unnamed" | "undone", id: string) => `${why}-deposit/${id}`,
   /** Who is to hold the bridge's coins, in UTF-8 (`custody/setting.ts`). Without it, the sequencers' key does. */
   custody: "custody",
-  /** The script of a vault, by the height of Bitcoin at which it began to take deposits (`bridge/vaults.ts`). */
+  /** The script of a vault, by the height of Bitcoin at which it began to take deposits (`bridge/ledger/vaults.ts`). */
   vault: numbered("vault"),
   /** The first withdrawal that is the signers' to pay, in decimal digits. */
   firstForSigners: "first-for-signers",
   /** The change output that the next multisig payout must spend, by the height of its block. */
   head: numbered("head"),
-  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/unswept.ts`). */
+  /** A payment to an earlier vault, by `ID:INDEX` (`bridge/deposits/unswept.ts`). */
   late: (outpoint: string) => `late/${outpoint}`,
   /** Other payments outside the reserves, by `ID:INDEX`: lacking confirmations, found by a search, unspent, spent. */
   arriving: (outpoint: string) => `arriving/${outpoint}`,
@@ -88,18 +88,20 @@ export const recordNames = {
   forward: (outpoint: string) => `forward/${outpoint}`,
   /** The txid of the forward of a payment that a restore or a rebuild has forgotten. Only for showing transfers. */
   forwardedBy: (outpoint: string) => `forwarded-by/${outpoint}`,
-  /** An account's deposit address, by its script in hex, and the ring of unpaid ones (`bridge/watch-list.ts`). */
+  /**
+   * An account's deposit address, by its script in hex, and the ring of unpaid ones (`bridge/deposits/watch-list.ts`).
+   */
   watched: (kind: "paid" | "unpaid", script: string) => `${kind}-address/${script}`,
   addressSlot: numbered("address-slot"),
-  /** The address to which the operator wants a stray payment refunded, in UTF-8 (`bridge/refunds.ts`). */
+  /** The address to which the operator wants a stray payment refunded, in UTF-8 (`bridge/deposits/refunds.ts`). */
   refundOrder: (id: string) => `refund-order/${id}`,
   /** The script, in hex, of a refund without an order that the operator has accepted. Only the audit reads it. */
   acceptedRefund: (id: string) => `accepted-refund/${id}`,
   /** The confirmed refund of a deposit without an account, by the deposit's transaction. */
   refund: (id: string) => `refund/${id}`,
-  /** What the bridge holds and owes (`bridge/draft.ts`). */
+  /** What the bridge holds and owes (`bridge/ledger/draft.ts`). */
   bridgeTotals: "bridge-totals",
-  /** A withdrawal, by its number (`bridge/withdrawal-queue.ts`). */
+  /** A withdrawal, by its number (`bridge/ledger/withdrawal-queue.ts`). */
   withdrawal: numbered("withdrawal"),
   /** The number of the next withdrawal to get such a record, and the height from which to search for it. */
   nextIndexed: "next-indexed-withdrawal",
@@ -107,13 +109,15 @@ export const recordNames = {
   due: numbered("due"),
   /** The outcome of the withdrawal of this number: paid or refunded. */
   ended: numbered("ended"),
-  /** A transaction on Bitcoin that spends the bridge's coins (`bridge/payout.ts`). Counted from 1. */
+  /** A transaction on Bitcoin that spends the bridge's coins (`bridge/ledger/payout.ts`). Counted from 1. */
   payout: numbered("payout"),
   /** Exists while a payout, by its record's name, lacks confirmations. The height of Bitcoin since which it does. */
   pending: (payout: string) => `pending/${payout}`,
   /** A payout, by the height of Bitcoin's block that contains it and by its record's name. */
   mined: (height: number, payout: string) => `${numbered("mined")(BigInt(height))}/${payout}`,
-  /** The fee of a consolidation, by the withdrawal that pays it and by its payout's name (`bridge/payments.ts`). */
+  /**
+   * The fee of a consolidation, by the withdrawal that pays it and by its payout's name (`bridge/ledger/payments.ts`).
+   */
   consolidationFee: (number: bigint, payout: string) => `${numbered("merge-fee")(number)}/${payout}`,
   /** A payment on Bitcoin whose withdrawal the rollup may still get, by `ID:INDEX` of its output. */
   unmatched: (outpoint: string) => `unmatched/${outpoint}`,
@@ -121,10 +125,10 @@ export const recordNames = {
   bridgeProblem: (kind: string) => `bridge-problem/${kind}`,
   /** Exists if an earlier version has ever run the bridge. */
   bridgeUpgraded: "bridge-upgraded",
-  /** How far a rescan of Bitcoin has come, and what it has found (`bridge/rescan.ts`). Exist only meanwhile. */
+  /** How far a rescan of Bitcoin has come, and what it has found (`bridge/blocks/rescan.ts`). Exist only meanwhile. */
   rescanLocator: "rescan-trail",
   rescanned: (kind: "coin" | "deposit" | "spending" | "vault", id: string) => `rescanned-${kind}/${id}`,
-  /** Only earlier versions write these two (`bridge/upgrade.ts`). */
+  /** Only earlier versions write these two (`bridge/blocks/upgrade.ts`). */
   advance: (outpoint: string) => `advance/${outpoint}`,
   undone: (payout: string) => `undone/${payout}`,
   /** The number after the last withdrawal that was paid, sent or returned, and the height from which to search for it. */

@@ -16,8 +16,8 @@ import {
 } from "@coracle/lease-log";
 import { type Logger, logSink, privateFolder } from "@coracle/pod";
 import type { BitcoinAddress } from "../bitcoin/rpc.ts";
-import { withTransfers } from "../bridge/methods.ts";
-import { rollupOf } from "../bridge/rollup.ts";
+import { rollupOf } from "../bridge/ledger/rollup.ts";
+import { withTransfers } from "../bridge/status/methods.ts";
 import { withDeposits } from "../deposits/methods.ts";
 import { answerRelayed } from "../deposits/relay.ts";
 import { DepositService } from "../deposits/service.ts";

@@ -5,9 +5,9 @@
 
 import { compiledUrl } from "@coracle/base/threads";
 import type { Backend, ChainReader, CustomMethods } from "@coracle/evm";
-import { GET_TRANSFERS, getTransfers } from "../bridge/methods.ts";
-import { rollupOf } from "../bridge/rollup.ts";
-import { type BridgeView, needsSearch } from "../bridge/transfers.ts";
+import { rollupOf } from "../bridge/ledger/rollup.ts";
+import { GET_TRANSFERS, getTransfers } from "../bridge/status/methods.ts";
+import { type BridgeView, needsSearch } from "../bridge/status/transfers.ts";
 import { recordNames } from "../records/names.ts";
 import type { Records } from "../records/records.ts";
 import { openRecords, type StoredRecords } from "../records/store.ts";

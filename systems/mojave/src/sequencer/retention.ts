@@ -6,7 +6,7 @@ import type { Chain } from "@coracle/evm";
 import type { Logger } from "@coracle/pod";
 import { batchOf } from "../batch/batch.ts";
 import { lastProven } from "../batch/proof.ts";
-import { firstNeededHeight } from "../bridge/cursors.ts";
+import { firstNeededHeight } from "../bridge/ledger/cursors.ts";
 import { messageOf } from "../errors.ts";
 import type { Checkpoints } from "../records/checkpoints.ts";
 import type { Records } from "../records/records.ts";

@@ -17,8 +17,8 @@ import {
   toInteger,
 } from "@coracle/evm";
 import type { ReplicatedLog } from "@coracle/lease-log";
-import { hasContract } from "../bridge/preconditions.ts";
-import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals.ts";
+import { hasContract } from "../bridge/withdrawals/preconditions.ts";
+import { WITHDRAWALS_ADDRESS } from "../bridge/withdrawals/withdrawals.ts";
 import { codeOf, MojaveError, messageOf } from "../errors.ts";
 import type { SubmitResult } from "../feed/source.ts";
 import { addAccepted } from "../feed/submit.ts";

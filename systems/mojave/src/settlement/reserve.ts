@@ -1,8 +1,8 @@
 /**
  * The committer keeps one coin outside its chain of transactions, the "reserve". With it, the bridge pays for a payout
- * that can't be replaced (`bridge/child.ts`). The chain's own end would tie all commitments to that payout, and is often
- * unconfirmed, which the mempool's CPFP carve-out does not allow. Each payout follows a settled commitment, so the
- * reserve is there in time. Pure.
+ * that can't be replaced (`bridge/transactions/child.ts`). The chain's own end would tie all commitments to that
+ * payout, and is often unconfirmed, which the mempool's CPFP carve-out does not allow. Each payout follows a settled
+ * commitment, so the reserve is there in time. Pure.
  */
 import { readTransaction } from "../bitcoin/block.ts";
 import { feeAt, minOf } from "../fees/rate.ts";

@@ -8,8 +8,8 @@ import { dirname, join } from "node:path";
 import { replaceFile } from "@coracle/base/files";
 import { privateFolder } from "@coracle/pod";
 import { networkOf } from "../bitcoin/keys.ts";
-import { scriptOf } from "../bridge/payout.ts";
-import { STRAY_ID } from "../bridge/refunds.ts";
+import { STRAY_ID } from "../bridge/deposits/refunds.ts";
+import { scriptOf } from "../bridge/ledger/payout.ts";
 import { MojaveError } from "../errors.ts";
 import { textIn } from "../integrity/key-file.ts";
 

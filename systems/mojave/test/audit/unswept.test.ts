@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { spentFindings, withUnswept } from "../../src/audit/outside.ts";
 import { UnsweptScan } from "../../src/audit/unswept.ts";
 import { readTransaction } from "../../src/bitcoin/block.ts";
-import { accountScript } from "../../src/bridge/deposits.ts";
+import { accountScript } from "../../src/bridge/deposits/deposits.ts";
 import { acceptRefund } from "../../src/deposits/requests.ts";
 import { withTakeover } from "../../src/leader/key-history.ts";
 import { recordNames } from "../../src/records/names.ts";

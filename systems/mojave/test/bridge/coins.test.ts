@@ -3,12 +3,12 @@ import { pubSchnorr } from "@scure/btc-signer/utils.js";
 import { expect, it } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
 import { bitcoinKey } from "../../src/bitcoin/keys.ts";
-import { coinAt, forgetSpent, putCoin } from "../../src/bridge/coins.ts";
-import { connectBlock } from "../../src/bridge/connect-block.ts";
-import { Draft } from "../../src/bridge/draft.ts";
-import { payoutTagIn } from "../../src/bridge/payout-tag.ts";
-import { MAX_INPUTS, MAX_PAYMENTS, planPayout, virtualSize } from "../../src/bridge/plan.ts";
-import { fieldsOf, openWallet } from "../../src/bridge/wallet.ts";
+import { connectBlock } from "../../src/bridge/blocks/connect-block.ts";
+import { coinAt, forgetSpent, putCoin } from "../../src/bridge/ledger/coins.ts";
+import { Draft } from "../../src/bridge/ledger/draft.ts";
+import { MAX_INPUTS, MAX_PAYMENTS, planPayout, virtualSize } from "../../src/bridge/ledger/plan.ts";
+import { fieldsOf, openWallet } from "../../src/bridge/transactions/wallet.ts";
+import { payoutTagIn } from "../../src/bridge/withdrawals/payout-tag.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";
 

@@ -28,7 +28,7 @@ it.skipIf(isQuickRun)(
   "two of three signers keep sequencers that ignore a shortfall from paying twice",
   { timeout: 600_000 },
   async () => {
-    const mutation = { file: "src/bridge/payable.ts", from: "if (hasShortfall(records)) return [];", to: "" };
+    const mutation = { file: "src/bridge/payouts/payable.ts", from: "if (hasShortfall(records)) return [];", to: "" };
     const broken = await loadBroken<{ run: typeof run }>(new URL("./sim/copies.ts", import.meta.url), [mutation]);
     let refused = 0;
     // These seeds have signers and forced restores.
@@ -52,7 +52,14 @@ describe.skipIf(isQuickRun)("the simulation detects sequencers", () => {
       /old disk|without an order/,
       1,
     ],
-    ["that pay despite a shortfall", "bridge/payable", "if (hasShortfall(records)) return [];", "", /were paid/, 3],
+    [
+      "that pay despite a shortfall",
+      "bridge/payouts/payable",
+      "if (hasShortfall(records)) return [];",
+      "",
+      /were paid/,
+      3,
+    ],
     ["that don't read Bitcoin first", "leader/gate", "if (hasBitcoin) this", "if (false) this", /makes a block/, 1],
     ["that don't wait until a takeover is judged", "forced/task", "!awaitsBridge(records)", "true", /takeover/, 4],
   ])("%s", { timeout: 600_000 }, async (_, file, from, to, expected, step) => {

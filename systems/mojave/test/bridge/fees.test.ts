@@ -1,11 +1,11 @@
 import { describe, expect } from "vitest";
 import { readTransaction } from "../../src/bitcoin/block.ts";
-import { Draft } from "../../src/bridge/draft.ts";
-import { FEE_LIMIT_BLOCKS } from "../../src/bridge/fee-limit.ts";
-import { deferredWithdrawals, overdueWithdrawal } from "../../src/bridge/health.ts";
-import { pendingPayouts, scannedHeight } from "../../src/bridge/payout.ts";
-import { rollupOf } from "../../src/bridge/rollup.ts";
-import { addWithdrawal, dueIn, putDue, withdrawalIn } from "../../src/bridge/withdrawal-queue.ts";
+import { Draft } from "../../src/bridge/ledger/draft.ts";
+import { pendingPayouts, scannedHeight } from "../../src/bridge/ledger/payout.ts";
+import { rollupOf } from "../../src/bridge/ledger/rollup.ts";
+import { addWithdrawal, dueIn, putDue, withdrawalIn } from "../../src/bridge/ledger/withdrawal-queue.ts";
+import { deferredWithdrawals, overdueWithdrawal } from "../../src/bridge/status/health.ts";
+import { FEE_LIMIT_BLOCKS } from "../../src/bridge/withdrawals/fee-limit.ts";
 import { CONFIRMATIONS, it } from "./fixture.js";
 
 /** After this many blocks, the fee is raised. */

@@ -1,10 +1,10 @@
 import { ChainNode, randomAccounts, toHex } from "@coracle/evm";
 import { expect, test } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { rollupOf } from "../../src/bridge/rollup.ts";
-import { bridgeStatus } from "../../src/bridge/status.ts";
+import { rollupOf } from "../../src/bridge/ledger/rollup.ts";
+import { bridgeStatus } from "../../src/bridge/status/status.ts";
+import { findTransfers } from "../../src/bridge/status/transfers.ts";
 import { createBridge } from "../../src/bridge/task.ts";
-import { findTransfers } from "../../src/bridge/transfers.ts";
 import { mintsDue } from "../../src/records/mints.ts";
 import { FakeBitcoin } from "../support/bitcoin.ts";
 import { memoryRecords } from "../support/records.ts";

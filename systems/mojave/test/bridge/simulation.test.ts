@@ -45,7 +45,7 @@ describe("the simulated bridge stays solvent and completes every withdrawal unde
 describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge", () => {
   // Few seeds show some of the faults, so such a row says at which one to begin.
   it.each<[string, string, string, string, number?]>([
-    ["credits a deposit again", "bridge/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
+    ["credits a deposit again", "bridge/deposits/deposits", "if (draft.get(recordNames.deposit(id))) return;", ""],
     ["does not wait for confirmations", "bitcoin/follow", "= confirmations - 1;", "= 0;"],
     [
       "accepts a Bitcoin node of another chain",
@@ -55,20 +55,31 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ],
     [
       "does not spend the previous payout's change",
-      "bridge/coins",
+      "bridge/ledger/coins",
       "anchors.concat(others.sort(largestFirst))",
       "anchors.concat(others).sort(largestFirst)",
       90,
     ],
     [
       "refunds a withdrawal whose payout it has signed",
-      "bridge/payout-records",
+      "bridge/payouts/payout-records",
       "due?.wasSigned || consolidationFees > 0n",
       "false",
       420,
     ],
-    ["never abandons a payout that can't be confirmed", "bridge/payout-step", "(isLate && !hasCoins)", "false", 29],
-    ["ignores the limit on a transaction's inputs", "bridge/plan", "soloSelection.inputs > request.maxInputs", "false"],
+    [
+      "never abandons a payout that can't be confirmed",
+      "bridge/payouts/payout-step",
+      "(isLate && !hasCoins)",
+      "false",
+      29,
+    ],
+    [
+      "ignores the limit on a transaction's inputs",
+      "bridge/ledger/plan",
+      "soloSelection.inputs > request.maxInputs",
+      "false",
+    ],
     [
       "begins to read Bitcoin at its tip, and so misses deposits",
       "bridge/bridge",
@@ -76,38 +87,43 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
       "return 1e9 ??",
       20,
     ],
-    ["lets a small withdrawal hold up others", "bridge/replacements", "[same, wayFor(all),", "[same,"],
+    ["lets a small withdrawal hold up others", "bridge/payouts/replacements", "[same, wayFor(all),", "[same,"],
     [
       "waits for ever for a payout that a restore has erased",
-      "bridge/payout-coins",
+      "bridge/payouts/payout-coins",
       "coins.indexOf(spent) < required",
       "false",
     ],
     [
       "does not recheck what an earlier version recorded as paid",
-      "bridge/upgrade",
+      "bridge/blocks/upgrade",
       "await beginRescan(draft, context.yieldNow);",
       "",
       25,
     ],
     [
       "misses a rollback that an earlier version had begun",
-      "bridge/connect-block",
+      "bridge/blocks/connect-block",
       "draft.totals.held += uncounted;",
       "",
       70,
     ],
-    ["does not charge consolidation fees to the withdrawal", "bridge/payments", "sum + BigInt(fee.satoshis)", "sum"],
+    [
+      "does not charge consolidation fees to the withdrawal",
+      "bridge/ledger/payments",
+      "sum + BigInt(fee.satoshis)",
+      "sum",
+    ],
     [
       "does not reopen a withdrawal whose payout a reorg has removed",
-      "bridge/connect-block",
+      "bridge/blocks/connect-block",
       "reopenWithdrawal(draft, number);",
       ";",
       88,
     ],
     [
       "counts a later withdrawal as paid",
-      "bridge/payments",
+      "bridge/ledger/payments",
       "numbers: tag\n",
       "numbers: tag ? rangeOf(0n, 99n) : tag\n",
       85,
@@ -131,7 +147,7 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
     ],
     ["leaves deposits out of the total that it owes", "draft.totals.owed += gwei / GWEI_PER_SATOSHI;", 47],
   ])("that %s after a rebuild", { timeout: 600_000 }, async (_, from, first) => {
-    const changes = [{ file: "src/bridge/rebuilt-mints.ts", from, to: ";" }];
+    const changes = [{ file: "src/bridge/blocks/rebuilt-mints.ts", from, to: ";" }];
     const world = new URL("./sim/world.ts", import.meta.url);
     const broken = await loadBroken<{ runWithRebuilds: typeof runWithRebuilds }>(world, changes);
     let seed = first;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { KEY_INPUT_SIZE, planPayout } from "../../src/bridge/plan.ts";
+import { KEY_INPUT_SIZE, planPayout } from "../../src/bridge/ledger/plan.ts";
 import { TransactionSigner } from "../../src/bridge/transaction-signer.ts";
-import { openWallet } from "../../src/bridge/wallet.ts";
+import { openWallet } from "../../src/bridge/transactions/wallet.ts";
 
 const wallet = openWallet(new Uint8Array(32).fill(1), "regtest", async () => undefined);
 const STRANGER = new Uint8Array(22).fill(9);

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { toHex } from "@coracle/evm";
 import { describe, expect } from "vitest";
-import { decodePayout } from "../../src/bridge/payout.ts";
-import { bridgeStatus } from "../../src/bridge/status.ts";
+import { decodePayout } from "../../src/bridge/ledger/payout.ts";
+import { bridgeStatus } from "../../src/bridge/status/status.ts";
 import { createBridge } from "../../src/bridge/task.ts";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { DEFAULT_POLICY, policyChange } from "../../src/records/policy.ts";
 import { sequencersKey } from "../../src/sequencer/bootstrap.ts";

@@ -1,6 +1,6 @@
 import { fromInteger, toChecksumAddress, toHex } from "@coracle/evm";
 import { expect } from "vitest";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { recordNames } from "../../src/records/names.ts";
 import { account, CONFIRMATIONS, it, wei } from "./fixture.js";
 

@@ -1,7 +1,7 @@
 import { ChainNode, randomAccounts } from "@coracle/evm";
 import { describe, expect, it } from "vitest";
 import { compiled } from "../../contracts/compile.mjs";
-import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalsIn } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { tempChain } from "../support/temporary.ts";
 import { withdraw } from "../support/withdraw.ts";
 
@@ -10,7 +10,7 @@ const node = new ChainNode(await tempChain([payer]));
 
 it("the committed withdrawal contract matches what its Solidity source compiles to", async () => {
   const { readFileSync } = await import("node:fs");
-  const committed = readFileSync(new URL("../../src/bridge/contract.ts", import.meta.url), "utf8");
+  const committed = readFileSync(new URL("../../src/bridge/withdrawals/contract.ts", import.meta.url), "utf8");
   const plain = (text) => text.replace(/[\s",]/g, "");
   expect(plain(committed)).toBe(plain(compiled()));
   // solc alone takes seconds to load.

@@ -2,7 +2,7 @@
 import { toHex } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { bitcoinKey, taprootOf } from "../../src/bitcoin/keys.ts";
-import { bridgeStatus } from "../../src/bridge/status.ts";
+import { bridgeStatus } from "../../src/bridge/status/status.ts";
 import { custodyIn, recordedVaults } from "../../src/custody/record.ts";
 import { custodyText, parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { createCustodyBridge } from "../../src/custody/task.ts";

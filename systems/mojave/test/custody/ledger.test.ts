@@ -2,8 +2,8 @@
 import { areEqual, EMPTY, fromHex, toHex } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { expect, it, vi } from "vitest";
-import { fingerprintOf, REFUND, tagFields, VAULT_MOVE } from "../../src/bridge/payout-tag.ts";
-import { refundedDeposit, refundMarker } from "../../src/bridge/refunds.ts";
+import { refundedDeposit, refundMarker } from "../../src/bridge/deposits/refunds.ts";
+import { fingerprintOf, REFUND, tagFields, VAULT_MOVE } from "../../src/bridge/withdrawals/payout-tag.ts";
 import { Accountant } from "../../src/custody/accountant.ts";
 import { withdrawalsPaidBy } from "../../src/custody/liabilities.ts";
 import { VaultReader, VaultState } from "../../src/custody/reader.ts";

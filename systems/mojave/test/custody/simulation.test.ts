@@ -33,7 +33,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
     ["signs for any fee", "custody/decide", "proposal.feeRate > maxFeeRate", "false", 5],
     [
       "does not spend the previous payout's change",
-      "bridge/vaults",
+      "bridge/ledger/vaults",
       "[anchor, ...current.filter((coin) => coin !== anchor)]",
       "current",
       115,
@@ -41,7 +41,7 @@ describe.skipIf(isQuickRun)("the simulation detects deliberately broken", () => 
     ["ignores Bitcoin's reorgs", "custody/reader", "undoneAbove !== undefined", "false", 10],
     [
       "loses deposits to a former address",
-      "bridge/connect-block",
+      "bridge/blocks/connect-block",
       "applyUnswept(draft, transaction, { height, isCoinbase: false, vaultScript, formerScripts, vaults });",
       ";",
       19,

@@ -1,7 +1,7 @@
 import { addressOfKey, RpcError, toHex } from "@coracle/evm";
 import { expect, it } from "vitest";
 import { addressOf } from "../../src/bitcoin/keys.ts";
-import { depositAddressOf } from "../../src/bridge/deposit-address.ts";
+import { depositAddressOf } from "../../src/bridge/deposits/deposit-address.ts";
 import { requireDerived } from "../../src/cli/node-deposit-address.ts";
 import { custodyText, parseCustody, publicKeyOf } from "../../src/custody/setting.ts";
 import { answerRelayed, DepositRelay } from "../../src/deposits/relay.ts";

@@ -1,6 +1,6 @@
 import { fromHex, serveMethods, toHex } from "@coracle/evm";
 import { expect, it, onTestFinished } from "vitest";
-import { watchedAddress, watchForGood, watchUnpaid } from "../../src/bridge/watch-list.ts";
+import { watchedAddress, watchForGood, watchUnpaid } from "../../src/bridge/deposits/watch-list.ts";
 import { withDeposits } from "../../src/deposits/methods.ts";
 import { parseAccount } from "../../src/deposits/requests.ts";
 import { memoryRecords } from "../support/records.ts";

@@ -23,8 +23,8 @@ describe.skipIf(isQuickRun)("the simulation detects a deliberately broken bridge
   it.each<[string, string, string, string, number]>([
     ["forgets which deposits are refunded", "custody/liabilities", "ledger.unnamed.delete(id);", ";", 2],
     ["sweeps coins of the reserves", "custody/decide-sweep", "state.coins.has(outpoint)", "false", 1],
-    ["forwards anew after a deep reorg", "bridge/sweeper", "if (undone)", "if (false)", 27],
-    ["keeps refunds that a reorg has undone", "bridge/connect-block", "undoRefunds(draft, height);", ";", 45],
+    ["forwards anew after a deep reorg", "bridge/sweeps/sweeper", "if (undone)", "if (false)", 27],
+    ["keeps refunds that a reorg has undone", "bridge/blocks/connect-block", "undoRefunds(draft, height);", ";", 45],
   ])("%s", { timeout: 600_000 }, async (_, file, from, to, first) => {
     const broken = await loadBroken<{ run: typeof run }>(new URL("./sim.ts", import.meta.url), [
       { file: `src/${file}.ts`, from, to },

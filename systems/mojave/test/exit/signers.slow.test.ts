@@ -5,7 +5,7 @@ import { silentLogger } from "@coracle/pod";
 import { until } from "@coracle/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
-import { Draft } from "../../src/bridge/draft.ts";
+import { Draft } from "../../src/bridge/ledger/draft.ts";
 import { resumeChecker } from "../../src/checks/resume.ts";
 import { createCustodyBridge } from "../../src/custody/task.ts";
 import { ConflictingChainError } from "../../src/errors.ts";

@@ -8,7 +8,7 @@ import { Random } from "@coracle/sim";
 import { seedCount } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { transactionsOf } from "../../src/bitcoin/block.ts";
-import { tagFields, VAULT_MOVE } from "../../src/bridge/payout-tag.ts";
+import { tagFields, VAULT_MOVE } from "../../src/bridge/withdrawals/payout-tag.ts";
 import { readToTip } from "../../src/checks/bitcoin.ts";
 import { namedSuccessors } from "../../src/checks/takeovers.ts";
 import { VaultReader } from "../../src/custody/reader.ts";

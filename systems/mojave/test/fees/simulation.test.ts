@@ -67,7 +67,14 @@ describe.skipIf(isQuickRun || ONLY || process.env.SIM_SEEDS)(
       ["takes a rate limit for a refusal", "bitcoin/rpc", "if (isOverload(cause))", "if (false)", /for a refusal/, 5],
       ["gives a reveal no new coins", "settlement/decide", "room / INPUT_SIZE", "0", /commitment .* missed/, 83],
       ["keeps no reserve for a child", "settlement/decide", "state.keepsReserve", "false", /withdrawal .* missed/, 19],
-      ["ignores the default limit", "bridge/fee-limit", "DEFAULT_SHARE = 4n", "DEFAULT_SHARE = 1n", /limit forbids/, 1],
+      [
+        "ignores the default limit",
+        "bridge/withdrawals/fee-limit",
+        "DEFAULT_SHARE = 4n",
+        "DEFAULT_SHARE = 1n",
+        /limit forbids/,
+        1,
+      ],
       ["reports no wait", "fees/wait", "height - since >= OVERDUE_BLOCKS", "false", /called healthy/, 49],
     ])("that %s", { timeout: 600_000 }, async (_, file, from, to, symptom, first) => {
       const broken = await load({ file: `src/${file}.ts`, from, to });

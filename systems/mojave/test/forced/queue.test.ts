@@ -1,7 +1,7 @@
 import { EMPTY } from "@coracle/evm";
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Draft } from "../../src/bridge/draft.ts";
+import { Draft } from "../../src/bridge/ledger/draft.ts";
 import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts";
 import { addForced, firstForced, forcedQueueChanges } from "../../src/forced/queue.ts";
 import { bitcoinReferenceOf, epochData, epochOf } from "../../src/leader/epoch.ts";

@@ -2,7 +2,7 @@
 
 import { fromHex, toHex } from "@coracle/evm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { pay } from "../../src/operator/pay.ts";
 import { TestSequencers } from "../support/sequencers.ts";
 

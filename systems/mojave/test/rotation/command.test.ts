@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { putCoin } from "../../src/bridge/coins.ts";
-import { Draft } from "../../src/bridge/draft.ts";
+import { putCoin } from "../../src/bridge/ledger/coins.ts";
+import { Draft } from "../../src/bridge/ledger/draft.ts";
 import { custodyText, publicKeyOf } from "../../src/custody/setting.ts";
 import { adoptNextKey } from "../../src/leader/rotation.ts";
 import { rotateKey } from "../../src/operator/rotate.ts";

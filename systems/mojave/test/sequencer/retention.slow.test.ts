@@ -4,7 +4,7 @@ import { decodeWitness, executeWitness, ForkSchedule, witnessOf } from "@coracle
 import { expect, it } from "vitest";
 import { restoreBackup, writeBackup } from "../../src/backup/copy.ts";
 import { encodeBatch } from "../../src/batch/batch.ts";
-import { legacyCursorChange } from "../../src/bridge/cursors.ts";
+import { legacyCursorChange } from "../../src/bridge/ledger/cursors.ts";
 import { chainDirIn } from "../../src/integrity/stores.ts";
 import { readNetwork } from "../../src/network/network.ts";
 import { firstHeight } from "../../src/records/first-height.ts";

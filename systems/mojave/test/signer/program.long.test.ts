@@ -2,7 +2,7 @@
 
 import { addressOfKey, toHex } from "@coracle/evm";
 import { it } from "vitest";
-import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { connectSigner } from "../../src/custody/client.ts";
 import { custodyText, parseCustody } from "../../src/custody/setting.ts";
 import { SILENCE_BLOCKS } from "../../src/exit/grounds.ts";

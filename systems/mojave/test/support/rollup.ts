@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addressOfKey, ChainNode, developmentGenesis, openChain } from "@coracle/evm";
 import { encodeBatch, lastBatch } from "../../src/batch/batch.ts";
-import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { withWithdrawals } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { templateOf } from "../../src/data/blocks.ts";
 import { epochData } from "../../src/leader/epoch.ts";
 import { accountAt } from "../../src/leader/key-history.ts";

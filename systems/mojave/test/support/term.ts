@@ -1,7 +1,7 @@
 /** A term of leadership, for testing a single task. What it records takes effect at once. */
 import { type Chain, type DevelopmentAccount, developmentGenesis, openChain, randomAccounts } from "@coracle/evm";
 import { silentLogger } from "@coracle/pod";
-import { withWithdrawals } from "../../src/bridge/withdrawals.ts";
+import { withWithdrawals } from "../../src/bridge/withdrawals/withdrawals.ts";
 import type { Term } from "../../src/leader/task.ts";
 import type { RecordStore } from "../../src/records/records.ts";
 import { memoryRecords } from "./records.ts";

@@ -1,5 +1,5 @@
 import type { ChainNode, DevelopmentAccount, Receipt } from "@coracle/evm";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../src/bridge/withdrawals/withdrawals.ts";
 import { signedBy } from "./payments.ts";
 
 /** The fields of a transaction that withdraws to this address on Bitcoin. */

@@ -5,7 +5,10 @@ import { isPodReady, nameOf, resources } from "@coracle/kube";
 import { eventually, poll } from "@coracle/testing";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { expect } from "vitest";
-import { WITHDRAWALS_ADDRESS, withdrawalData } from "../../../../../systems/mojave/src/bridge/withdrawals.ts";
+import {
+  WITHDRAWALS_ADDRESS,
+  withdrawalData,
+} from "../../../../../systems/mojave/src/bridge/withdrawals/withdrawals.ts";
 import { emptyDisks } from "./disks.ts";
 import { recover } from "./operator.ts";
 import { type Site, TIMEOUT_MS } from "./site.ts";

@@ -5,7 +5,7 @@
 import { EMPTY, fromHex, toHex } from "@coracle/evm";
 import { schnorr } from "@noble/curves/secp256k1.js";
 import { confirmed } from "../../../src/bitcoin/follow.ts";
-import { fieldsOf, withoutSignatures } from "../../../src/bridge/wallet.ts";
+import { fieldsOf, withoutSignatures } from "../../../src/bridge/transactions/wallet.ts";
 import { Cosigner } from "../../../src/custody/cosigner.ts";
 import { custodyText, parseCustody, publicKeyOf } from "../../../src/custody/setting.ts";
 import { MojaveError } from "../../../src/errors.ts";

@@ -1,6 +1,6 @@
 /** What a leader of the released version does to the records that later versions share with it. */
 import { encodeRlp } from "@coracle/evm";
-import { COINS, decodeCoin } from "../../../src/bridge/coins.ts";
+import { COINS, decodeCoin } from "../../../src/bridge/ledger/coins.ts";
 import type { RecordChange, Records } from "../../../src/records/records.ts";
 
 /** Its first write after Bitcoin has undone the blocks above this height. The locator follows in a second one. */

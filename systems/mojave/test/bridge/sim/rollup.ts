@@ -1,7 +1,7 @@
 /** A model of the rollup: one user's balance, the contract's withdrawals, and blocks with the records' mints. */
 import { areEqual, fromInteger, toHex } from "@coracle/evm";
-import { adoptMints } from "../../../src/bridge/rebuilt-mints.ts";
-import type { IncludedWithdrawal, RollupView } from "../../../src/bridge/rollup.ts";
+import { adoptMints } from "../../../src/bridge/blocks/rebuilt-mints.ts";
+import type { IncludedWithdrawal, RollupView } from "../../../src/bridge/ledger/rollup.ts";
 import { GWEI_PER_SATOSHI, type Mint, mintIn, mintsDue } from "../../../src/records/mints.ts";
 import { recordNames } from "../../../src/records/names.ts";
 import { memoryRecords } from "../../support/records.ts";

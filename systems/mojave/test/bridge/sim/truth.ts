@@ -2,7 +2,7 @@
 import type { ChainsSnapshot, Entry, Payout } from "@coracle/bridge";
 import type { Loss } from "@coracle/bridge/simulation";
 import { areEqual, type Bytes, toHex } from "@coracle/evm";
-import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals.ts";
+import { WITHDRAWALS_ADDRESS, type Withdrawal } from "../../../src/bridge/withdrawals/withdrawals.ts";
 import { origins } from "../../../src/records/mints.ts";
 import type { Network, Sent } from "./bitcoin.ts";
 import type { RollupModel } from "./rollup.ts";

@@ -13,9 +13,9 @@ import {
 } from "@coracle/evm";
 import { Random } from "@coracle/sim";
 import { parseOutpoint } from "../../../src/bitcoin/block.ts";
-import { rollupOf } from "../../../src/bridge/rollup.ts";
-import { outcomeOf } from "../../../src/bridge/withdrawal-queue.ts";
-import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals.ts";
+import { rollupOf } from "../../../src/bridge/ledger/rollup.ts";
+import { outcomeOf } from "../../../src/bridge/ledger/withdrawal-queue.ts";
+import { WITHDRAWALS_ADDRESS } from "../../../src/bridge/withdrawals/withdrawals.ts";
 import { firstForced } from "../../../src/forced/queue.ts";
 import { epochData } from "../../../src/leader/epoch.ts";
 import { refundMarkerAddress } from "../../../src/records/activation.ts";

@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import type { Bytes } from "@coracle/evm";
 import { type BitcoinOutput, type Outpoint, REPLACEABLE } from "../../../src/bitcoin/block.ts";
 import type { Taproot } from "../../../src/bitcoin/taproot.ts";
-import type { UnsignedTransaction } from "../../../src/bridge/plan.ts";
-import { fieldsOf } from "../../../src/bridge/wallet.ts";
+import type { UnsignedTransaction } from "../../../src/bridge/ledger/plan.ts";
+import { fieldsOf } from "../../../src/bridge/transactions/wallet.ts";
 import { encode, type Fields } from "../../bridge/sim/bitcoin.ts";
 
 const SIGNATURE = Buffer.alloc(64);

@@ -1,7 +1,7 @@
 /** What others do on Bitcoin: they spend unconfirmed payouts, force transactions, and ask signers for children. */
 import type { Random } from "@coracle/sim";
 import type { Bitcoin } from "../../../src/bitcoin/client.ts";
-import { encodeChild } from "../../../src/bridge/child-proposal.ts";
+import { encodeChild } from "../../../src/bridge/transactions/child-proposal.ts";
 import { EnvelopeSender } from "../../../src/forced/sender.ts";
 import type { Sent } from "../../bridge/sim/bitcoin.ts";
 import type { Signers } from "../../bridge/sim/signers.ts";
