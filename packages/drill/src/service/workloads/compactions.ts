@@ -48,8 +48,8 @@ const DEFRAGMENT_SHARE = 0.3;
 const OPENING_MS = 20_000;
 /** Some series follow each other at once. The long pauses leave the other workloads a history to replay. */
 const PAUSES_MS = [0, 5000, 20_000];
-/** More than a store usually has members. */
-const ANSWERS_IN_A_ROW = 6;
+/** Three for each of five members. One is too few, since a client may move on in the middle of a check. */
+const ANSWERS_IN_A_ROW = 15;
 
 const hasDeletion = ({ events }: Revision): boolean => events.some(({ kv }) => !kv);
 
