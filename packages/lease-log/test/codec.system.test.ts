@@ -52,6 +52,10 @@ describe("messages", () => {
     expect(decodeMessage(encodeMessage(heartbeat)).message).toEqual(heartbeat);
   });
 
+  it("that probe without an epoch are refused", () => {
+    expect(() => decodeMessage(Buffer.from('\0{"type":"probe","session":1}'))).toThrow(WireError);
+  });
+
   it("of random bytes either decode or fail with a WireError", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {

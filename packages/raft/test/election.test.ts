@@ -101,6 +101,13 @@ describe("5.2: elections", () => {
     expect(group.say("b", "c", ask)).toMatchObject([{ isGranted: false }]);
   });
 
+  it("a leader ignores a request of its own term to campaign", () => {
+    const group = new Cores("abc");
+    const leader = group.elect("a");
+    expect(group.say("b", "a", { type: "timeout-now", term: 2 })).toEqual([]);
+    expect([leader.role, leader.term]).toEqual(["leader", 2]);
+  });
+
   it("a candidate follows a leader of its term", () => {
     const group = new Cores("abc");
     group.step("a", { type: "message", from: "b", message: { type: "timeout-now", term: 1 } });

@@ -3,6 +3,7 @@
  * zeros are preallocated, to make syncs cheaper and to let appends go on when the disk fills up. A sparse index in
  * memory maps some records to their offsets, and reads walk forward from the nearest one.
  */
+import assert from "node:assert/strict";
 import { constants, fstatSync, statSync } from "node:fs";
 import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
@@ -206,6 +207,7 @@ export class Segment {
 
   /** Appends encoded records, and resolves once they are durable. If it rejects, the segment's end is unchanged. */
   async append(batch: EncodedRecords): Promise<void> {
+    assert(this.#isScanned && !this.isTorn, "records are appended only to a clean end");
     const end = this.end + batch.sizeBytes;
     const fits = end + this.#reserveBytes + SPARE_BYTES <= this.#fileBytes;
     await (fits ? writeAll(this.#file.fd, batch.parts, this.end) : this.#growWith(batch));
@@ -257,6 +259,7 @@ export class Segment {
   async trim(): Promise<void> {
     await this.#file.truncate(this.end);
     await this.#file.sync();
+    this.isTorn = false;
     this.#fileBytes = this.end;
   }
 

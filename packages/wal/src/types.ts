@@ -57,9 +57,9 @@ export interface OpenWal extends Wal {
 
 /**
  * Invariants: (1) indexes are dense: `firstIndex..lastIndex`; the log is empty if `lastIndex === firstIndex - 1`; (2)
- * `durableIndex <= lastIndex`, and everything up to it survives a crash; (3) after an I/O error nothing more is
- * acknowledged: every later call rejects with `WalError` `failed`; (4) a full disk is not such an error for appends:
- * they wait until it has room, or reject with `failed` if the log is closed before.
+ * unless a truncation or a reset is pending, `durableIndex <= lastIndex`, and everything up to it survives a crash; (3)
+ * after an I/O error nothing more is acknowledged: every later call rejects with `WalError` `failed`; (4) a full disk
+ * is not such an error for appends: they wait until it has room, or reject with `failed` if the log is closed before.
  */
 export interface Wal {
   readonly firstIndex: number;

@@ -6,6 +6,7 @@
  * On a full disk, appends are retried, and operations that free space may overtake them. Any other write error fails
  * the log for good. The "reserve" is disk space allocated in advance after the last record (`reserveBytes`).
  */
+import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { isNoSpace } from "@coracle/base";
 import { damageIn, type Pace, partOf } from "@coracle/base/integrity";
@@ -252,7 +253,9 @@ export class SegmentedWal implements OpenWal {
     });
     // A write to a deleted file succeeds, but no later process can read it.
     if (this.missingFile) await this.#requireFiles();
+    assert(!this.#failure, "(3) a log that has failed acknowledges nothing");
     this.#durableIndex = this.#lastSegment.nextIndex - 1;
+    assert(this.#durableIndex <= this.lastIndex || this.#pendingTruncations > 0, "(2) what is durable is in the log");
     this.#durableEnd.raise(this.#durableIndex);
   }
 
@@ -320,7 +323,9 @@ export class SegmentedWal implements OpenWal {
     if (this.#isRollDue) await (this.#options.reserveBytes > 0 ? this.#rollUnlessFull() : this.#roll());
     const payloads: Uint8Array[] = [];
     for (const { records = [] } of batch) for (const record of records) payloads.push(record);
-    const encoded = this.#encoder.encode(payloads, (batch[0] as Operation).firstIndex, this.#durableIndex);
+    const { firstIndex } = batch[0] as Operation;
+    assert(firstIndex === this.#lastSegment.nextIndex, "(1) indexes are dense");
+    const encoded = this.#encoder.encode(payloads, firstIndex, this.#durableIndex);
     await this.#lastSegment.append(encoded);
   }
 
@@ -358,6 +363,7 @@ export class SegmentedWal implements OpenWal {
     await this.#lastSegment.scan();
     if (this.#lastSegment.nextIndex > index + 1)
       await this.#lastSegment.truncateAfter(Math.max(index, this.#lastSegment.firstIndex - 1));
+    assert(this.#durableIndex < this.#lastSegment.nextIndex, "the mark never exceeds the last durable record");
   }
 
   async #drop(index: number, leftOpen?: Segment[]): Promise<void> {

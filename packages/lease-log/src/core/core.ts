@@ -20,7 +20,16 @@ import { INPUTS } from "./inputs.ts";
 import { checkAuthority, hasAuthority, isSoleLeader, seal } from "./leader.ts";
 import { leaseVersionOnDisk } from "./lease-rollback.ts";
 import { LogIndex } from "./log-index.ts";
-import { EffectCollector, isSkipped, isWhole, type NodeState, positionAt, type Step, withSkipped } from "./node.ts";
+import {
+  assertInvariants,
+  EffectCollector,
+  isSkipped,
+  isWhole,
+  type NodeState,
+  positionAt,
+  type Step,
+  withSkipped,
+} from "./node.ts";
 import { isPrimarySilent, isUndisputed, mayTakeEarly } from "./promises.ts";
 import { needsScrub } from "./repairs.ts";
 import { isConnected, neededAfter } from "./replicas.ts";
@@ -84,6 +93,7 @@ export class Core {
     compensateForPause(step);
     checkAuthority(step);
     INPUTS[input.type](step, input as never);
+    assertInvariants(this.#node);
     return out;
   }
 

@@ -258,6 +258,7 @@ export function acknowledge({ node, out, at }: Step, promisedUntil: number): voi
   const { following } = node;
   if (!following) return;
   const { epoch, session } = following;
+  assert(epoch >= node.meta.epochSeen, "5: nothing is acknowledged for an older epoch");
   const { isLeaving, isFull } = node;
   const isComplete = isWhole(node);
   const matched = Math.min(following.matched, node.durable);

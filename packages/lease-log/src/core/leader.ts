@@ -5,6 +5,7 @@
  */
 
 import { describeSlow } from "@coracle/base/slow-members";
+import { assert } from "../errors.ts";
 import { isOwnBootstrap } from "./candidacy.ts";
 import { blockedReason, recomputeAwaited, reviewInSync } from "./in-sync.ts";
 import { type CommitProof, readRecord } from "./in-sync-record.ts";
@@ -175,6 +176,7 @@ export function advanceCommit(step: Step, leading: LeaderState): void {
     for (const id of leading.awaited) lowest = Math.min(lowest, leading.replicas.get(id)?.match ?? 0);
   }
   if (lowest < leading.openIndex || lowest <= node.commit || leading.isSealed) return;
+  assert(node.log.epochAt(lowest) === leading.epoch, "a primary commits by an entry of its own epoch");
   leading.isEpochCommitted = true;
   applyCommitted(step, lowest);
   completeHandover(step, leading);

@@ -137,7 +137,8 @@ export interface FollowerState {
 /**
  * Invariants: (1) `applied <= commit <= durable <= log.last`; (2) no entry at or before `applied` is ever truncated;
  * (3) at most one of `leading` and `following` is set; (4) `meta.epochSeen` is at least the epoch of either; (5)
- * nothing is acknowledged for an epoch below `meta.epochSeen`.
+ * nothing is acknowledged for an epoch below `meta.epochSeen`. `assertInvariants` checks 1, 3 and 4 after every step,
+ * and `follower.ts` checks 2 and 5.
  */
 export interface NodeState {
   readonly config: CoreConfig;
@@ -211,6 +212,12 @@ export interface NodeState {
   acquireAttempt: { readonly epoch: number; readonly at: number } | undefined;
 }
 
+export function assertInvariants({ applied, commit, durable, log, leading, following, meta }: NodeState): void {
+  assert(applied <= commit && commit <= durable && durable <= log.last, "1: applied <= commit <= durable <= last");
+  assert(!leading || !following, "3: a primary follows nobody");
+  assert(((leading ?? following)?.epoch ?? 0) <= meta.epochSeen, "4: the epoch in force has been seen");
+}
+
 export class EffectCollector implements EffectBatch {
   meta: Meta | undefined;
   backgroundMeta: Meta | undefined;
@@ -258,6 +265,7 @@ function changeMeta({ node }: Step, change: Partial<Meta>): boolean {
   if ((Object.keys(change) as (keyof Meta)[]).every(isSame)) return false;
   const { lease } = node;
   const changed = { ...node.meta, ...(lease.epoch > 0 && { lease }), ...change };
+  assert(changed.epochSeen >= node.meta.epochSeen, "no epoch that was seen is forgotten");
   node.meta = changed;
   return true;
 }

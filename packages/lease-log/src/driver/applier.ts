@@ -13,9 +13,11 @@
  * acknowledgements only once it has lasted for `maxBusyMs` and another long entry is queued. Applying without waiting
  * would be no faster and would block reads, so that happens only to bound memory, once `cacheBytes` of log are queued.
  */
+
 import type { Core } from "../core/core.ts";
 import type { Message } from "../core/messages.ts";
 import type { EffectBatch, Input } from "../core/types.ts";
+import { assert } from "../errors.ts";
 import type { WatchedApply } from "../integrity/watched-apply.ts";
 import type { Entry, LogStatus, LongEntryPreparer, StateMachine } from "../types.ts";
 import type { Proposals } from "./proposals.ts";
@@ -213,7 +215,10 @@ export class Applier {
   }
 
   #entriesTo(to: number): Entry[] {
-    return this.#storage.cache.entries(this.#applied + 1, to);
+    const from = this.#applied + 1;
+    const entries = this.#storage.cache.entries(from, to);
+    assert(entries.length > to - from, "the cache covers everything after what is applied");
+    return entries;
   }
 
   #apply(entries: readonly Entry[], mayGoOn?: () => boolean): void {

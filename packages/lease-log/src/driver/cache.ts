@@ -3,6 +3,7 @@
  * after `applied`, so that applying never waits for the disk. Beyond that it keeps up to `maxBytes` of what replicas
  * still lack.
  */
+import { assert } from "../errors.ts";
 import type { Entry } from "../types.ts";
 import { type Block, collectEntries, headOf, sliceBlock } from "./entries.ts";
 
@@ -24,6 +25,8 @@ export class EntryCache {
   }
 
   push(block: Block): void {
+    const newest = this.#blocks.at(-1);
+    assert(!newest || block.first === newest.first + newest.count, "the cache has no gap");
     this.#blocks.push(block);
     this.#bytes += memoryOf(block);
   }

@@ -47,6 +47,8 @@ export function decodeMessage(payload: Buffer): { readonly message: Message; rea
     if (payload[0] === APPEND_KIND) return decodeAppend(payload);
     if (payload[0] === ACK_KIND) return { message: decodeAck(payload), rest: payload.subarray(payload.length) };
     const message = JSON.parse(payload.toString("utf8", 1)) as Message;
+    // A probe's epoch is stored, and all later ones are compared with it.
+    if (message.type === "probe" && typeof message.epoch !== "number") throw new TypeError("a probe lacks its epoch");
     if (payload[0] === JSON_KIND && JSON_TYPES.has(message.type))
       return { message, rest: payload.subarray(payload.length) };
   } catch (cause) {

@@ -5,6 +5,7 @@
  * this term must be committed, or a change by an earlier leader might still take effect (the flaw found in 2015 in the
  * single-server method). The other checks guard availability.
  */
+import { assert } from "../errors.ts";
 import type { MemberChange } from "../types.ts";
 import { appendAsLeader, reconcilePeers } from "./leader.ts";
 import { applyChange, hasQuorum, isRefusal, memberOf, votersOf } from "./membership.ts";
@@ -28,6 +29,7 @@ export function onChange(step: Step, change: MemberChange): Refusal | undefined 
   const index = log.last + 1;
   out.accepted = { index, term };
   appendAsLeader(step, leading, [{ index, term, membership: next }]);
+  assert(log.membershipsAfter(node.commit) <= 1, "6: one change of membership at a time");
   reconcilePeers(node, leading);
   return undefined;
 }

@@ -13,6 +13,7 @@
  * dropped, and `recovery.ts` what a member may do whose disk may have lost data. `slow-leader.ts` replaces a leader
  * whose disk or links are slow.
  */
+
 import { assert } from "../errors.ts";
 import type { RaftStatus } from "../types.ts";
 import { onPeerBusy } from "./busy.ts";
@@ -20,6 +21,7 @@ import { onChange } from "./change.ts";
 import { compact } from "./compaction.ts";
 import { campaign, isSticky, onLeaderLost, onVote, onVoteReply, tickElection } from "./election.ts";
 import { acknowledge, forgetReplies, onAppend, onHeartbeat, onSnapshot } from "./follower.ts";
+import { assertInvariants, monotonicStateOf } from "./invariants.ts";
 import { advanceCommit, onAppendReply, onHeartbeatReply, propose, tickLeader } from "./leader.ts";
 import { RaftLog } from "./log.ts";
 import { memberOf } from "./membership.ts";
@@ -93,10 +95,12 @@ export class Core {
     const { role } = this;
     const { term, leader, log } = node;
     const { membershipIndex } = log;
+    const before = monotonicStateOf(node);
     INPUT_HANDLERS[input.type](step, input as never);
     if (node.recovery) advanceRecovery(step, node.recovery);
     if (node.recovery && node.leader !== undefined && node.leader !== leader) step.out.surveys.push(node.leader);
     node.wasConfirmed ||= isConfirmedByLeader(node);
+    assertInvariants(node, before);
     persist(step);
     step.out.isChanged =
       this.role !== role || node.term !== term || node.leader !== leader || log.membershipIndex !== membershipIndex;
@@ -234,6 +238,8 @@ const MESSAGE_HANDLERS: Handlers<Message, [from: string]> = {
   "heartbeat-reply": (step, { round }, from) =>
     ifLeading(step, (leading) => onHeartbeatReply(step, leading, from, round)),
   "timeout-now": (step) => {
+    // It would come from a second leader of this term, which a majority of old disks can elect.
+    if (step.node.leading) return;
     if (mayCampaign(step.node) && !isSlow(step.node) && !step.node.recovery?.loss) campaign(step, false, true);
   },
   // Its only purpose is its later term, which `onMessage` has already adopted.

@@ -1,6 +1,6 @@
 /**
- * Checks the invariants of `node.ts`. The simulation does so after every step; it checks the invariants between members
- * itself.
+ * Checks the invariants of `node.ts`. The core calls `assertInvariants` after every step. The simulation also calls
+ * `checkInvariants`, and checks the invariants between members itself.
  */
 import { assert } from "../errors.ts";
 import { memberOf } from "./membership.ts";
@@ -15,8 +15,8 @@ export interface MonotonicState {
 
 export const monotonicStateOf = ({ term, vote, commit }: Node): MonotonicState => ({ term, vote, commit });
 
-/** Throws InvariantError if `node` breaks an invariant after a step. */
-export function checkInvariants(node: Node, before: MonotonicState): void {
+/** Those that take constant time, and that only a defect in this member's code can break. Throws InvariantError. */
+export function assertInvariants(node: Node, before: MonotonicState): void {
   const { log, leading, config } = node;
   const isVoteKept = node.term > before.term || before.vote === undefined || before.vote === node.vote;
   assert(
@@ -29,15 +29,19 @@ export function checkInvariants(node: Node, before: MonotonicState): void {
     "2: what is applied is committed and durable",
   );
   assert(node.commit <= log.last && node.durable <= log.last, "2: nothing is committed or durable that is not held");
-  assert(log.lastTerm <= node.term, "3: no entry is of a later term");
   assert((node.role === "leader") === (leading !== undefined), "4: who leads knows its followers");
   assert(!leading || node.leader === config.id, "4: a leader follows nobody");
   const isCampaigning = node.role === "candidate" || node.role === "pre-candidate";
   assert(!isCampaigning || mayCampaign(node), "5: who campaigns may vote");
   assert(!node.recovery?.loss || node.role === "follower", "9: who has lost data only follows");
-  if (leading) checkLeading(node, leading);
   const isCommitOfOwnTerm = node.commit === before.commit || log.termAt(node.commit) === node.term;
   assert(!leading || isCommitOfOwnTerm, "8: a leader commits by an entry of its own term");
+}
+
+/** Those that walk through all members, or that also rest on what peers send and disks hold. Throws InvariantError. */
+export function checkInvariants(node: Node): void {
+  assert(node.log.lastTerm <= node.term, "3: no entry is of a later term");
+  if (node.leading) checkLeading(node, node.leading);
 }
 
 function checkLeading(node: Node, leading: LeaderState): void {

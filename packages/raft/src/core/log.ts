@@ -108,6 +108,7 @@ export class RaftLog {
   /** Drops entries up to `index`, which must be in the log. */
   compactTo(index: number): void {
     if (index <= this.#base.index) return;
+    assert(index <= this.last, "a base is an entry of the log");
     const base = { index, term: this.termAt(index) as number, membership: this.membershipAt(index) };
     for (const entry of this.#entries.splice(0, index - this.#base.index)) this.#bytes -= sizeOf(entry);
     this.#memberships = this.#memberships.filter((each) => each.index > index);

@@ -3,6 +3,7 @@
  * pipelining).
  */
 
+import { assert } from "../errors.ts";
 import { sizeOf } from "./log.ts";
 import type { AppendReject } from "./messages.ts";
 import { isRecentlyActive, type LeaderState, type Step, send } from "./node.ts";
@@ -38,6 +39,7 @@ function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, wi
   const { node } = step;
   const { log, config, term, commit } = node;
   const prevIndex = peer.next - 1;
+  assert(peer.match <= prevIndex && prevIndex <= log.last, "7: what a member is sent follows what it holds");
   const entries = withEntries ? log.slice(peer.next, log.last, config.maxAppendBytes) : [];
   send(step, to, { type: "append", term, prevIndex, prevTerm, entries, commit });
   const last = entries.at(-1);
@@ -47,6 +49,7 @@ function sendAppend(step: Step, to: string, peer: Progress, prevTerm: number, wi
       entries.reduce((sum, entry) => sum + sizeOf(entry), 0),
     );
   else if (peer.state === "probe") peer.isWaiting = true;
+  assert(peer.inflightCount <= config.maxInflight, "7: no more is on its way to a member than may be");
 }
 
 function beginSnapshot(step: Step, id: string, peer: Progress): void {

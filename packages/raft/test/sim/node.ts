@@ -11,7 +11,7 @@ import {
   type WriteOutcome,
 } from "@coracle/sim";
 import { Core } from "../../src/core/core.ts";
-import { checkInvariants, monotonicStateOf } from "../../src/core/invariants.ts";
+import { checkInvariants } from "../../src/core/invariants.ts";
 import type { Message } from "../../src/core/messages.ts";
 import type { Batch, CoreConfig, Input, LogEntry, PeerReport, RecoveryEvent } from "../../src/core/types.ts";
 import { type Proposal, Proposals } from "../../src/driver/proposals.ts";
@@ -229,9 +229,8 @@ export class SimNode {
     this.#isBusy = true;
     for (let next = this.#queue.shift(); next && !this.#isDead; next = this.#queue.shift()) {
       const { input, done } = next;
-      const past = monotonicStateOf(this.core.state);
       const batch = this.core.step(input);
-      checkInvariants(this.core.state, past);
+      checkInvariants(this.core.state);
       this.#world.stepped(this);
       if (batch.recovery) {
         this.#world.recovered(this, batch.recovery);
