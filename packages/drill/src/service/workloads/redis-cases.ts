@@ -223,7 +223,9 @@ function drawCase(op: string, state: State, round: Round): Prediction<RedisCase>
     body.shortenTtl(shortLived, isOutlasted);
   else if (op === "PEXPIRE" || op === "expiry within a script") return undefined;
   const maxCount = Math.min(MAX_COMMANDS[through], state.type === "text" ? MAX_TEXT_COMMANDS : Infinity);
-  const count = random.pick([1, 1 + random.int(maxCount), maxCount, maxCount]) - Number(op === "SPOP");
+  // Among many commands, one that wakes the blocked client hides another that fails to.
+  const usualCount = waiter ? 1 : maxCount;
+  const count = random.pick([1, 1 + random.int(maxCount), usualCount, usualCount]) - Number(op === "SPOP");
   const changesTypeAt = features.has("change of type") && !keepsKeys ? random.int(count + 1) : -1;
   for (let n = 0; n <= count; n++) {
     // Not the key of a blocked client: most versions of Redis would not wake it (redis/redis#15452).
