@@ -1,4 +1,4 @@
-/** Builds the systems' images, and pushes them or writes them as archives. See docs/guides/real-cluster.md. */
+/** Builds the systems' images, and pushes them or writes them as archives. See docs/operate/manifests.md. */
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { prepare } from "./prepare.mjs";

@@ -1,4 +1,4 @@
-/** A counter and a queue, which switch from the source to the store as docs/guides/kvstore-from-redis.md describes. */
+/** A counter and a queue, which switch from the source to the store as docs/kvstore/migrate.md describes. */
 
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

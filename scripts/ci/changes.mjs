@@ -44,13 +44,13 @@ function defaultBase() {
 }
 
 /**
- * A test file, and the pages of the manual that it names: it may run their commands.
+ * A test file, and the pages of the manual that it names by their whole path: it may run their commands.
  *
  * @param {string} path
  */
 export function inputsOf(path) {
   const pages = readFileSync(join(root, path), "utf8").match(/(?<=["`])[\w/-]+\.md(?=["`])/g) ?? [];
-  return [path, ...new Set(pages.flatMap((page) => [page, `docs/guides/${page}`]).filter(exists))];
+  return [path, ...new Set(pages.filter(exists))];
 }
 
 /** @param {string} path */

@@ -57,7 +57,7 @@ async function agentMetrics() {
 
 export async function metrics() {
   const sections = [
-    "Besides these, every pod reports on its Node.js process. [Monitoring](../guides/monitoring.md) says how to collect them.",
+    "Besides these, every pod reports on its Node.js process. [Monitoring](../operate/monitor.md) says how to collect them.",
   ];
   for (const system of SYSTEMS)
     sections.push(`## ${system}`, table(["metric", "labels", "meaning"], await metricsOf(system)));

@@ -10,7 +10,7 @@ export async function redisCommands() {
     return [code(command.name.toUpperCase()), categoriesOf(command, command.name).join(" "), about];
   };
   return [
-    "See also the [differences from Redis](../guides/kvstore-and-redis.md).",
+    "See also the [differences from Redis](../kvstore/compatibility.md).",
     ...[...new Set(commands.map(({ group }) => group))].flatMap((name) => [
       `## ${name}`,
       table(
@@ -43,7 +43,7 @@ export async function rpcMethods() {
     Object.entries(method.parameters).map(([name, { isOptional }]) => (isOptional ? `[${name}]` : name));
   const comet = Object.entries(await exported("systems/mezo", "ROUTES", "comet"));
   return [
-    "whitewater serves [etcd's API](../guides/whitewater-and-etcd.md). blockchain's REST API describes itself at `/swagger-ui`.",
+    "whitewater serves [etcd's API](../whitewater/compatibility.md). blockchain's REST API describes itself at `/swagger-ui`.",
     "## Bitcoin's JSON-RPC",
     "Of blockchain. `blockchain rpc help METHOD` explains the parameters.",
     table(
@@ -51,7 +51,7 @@ export async function rpcMethods() {
       bitcoin.map((method) => [code(method.name), parameters(method).join(" "), method.help]),
     ),
     "## Ethereum's JSON-RPC",
-    "Of mezo, mojave and the development chain. A port serves only [its namespaces](../guides/evm-limits.md#namespaces). " +
+    "Of mezo, mojave and the development chain. A port serves only [its namespaces](evm-limits.md#namespaces). " +
       "The guides of the two bridges have each chain's own methods.",
     byNamespace(await ethereumMethods("methods", "rpc/")),
     "## CometBFT's RPC",

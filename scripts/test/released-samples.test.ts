@@ -7,7 +7,7 @@ import { isSince } from "../released/releases.ts";
 import { DATA_DIR, keptReleases, samplesOf } from "../released/table.ts";
 
 it("every release in the guide to upgrading has its test data, and no other", () => {
-  const guide = readFileSync(join(root, "docs/upgrading.md"), "utf8");
+  const guide = readFileSync(join(root, "docs/reference/upgrade-notes.md"), "utf8");
   const listed = [...guide.matchAll(/^\| ([^|]+) \| [0-9a-f]{7,} \|/gm)].map(([, name]) => name.replace(" ", "-"));
   // A release can't name its own commit, and a release candidate is not listed.
   const earlier = keptReleases().filter((release) => release !== releaseOf(root) && !/^\d.*-/.test(release));

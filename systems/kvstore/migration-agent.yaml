@@ -1,4 +1,4 @@
-# A pod for `kvstore migrate`. It does nothing until `kvstore migrate start`. See docs/guides/kvstore-from-redis.md.
+# A pod for `kvstore migrate`. It does nothing until `kvstore migrate start`. See docs/kvstore/migrate.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

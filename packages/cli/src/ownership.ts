@@ -65,7 +65,7 @@ function adviceFor(deployment: SystemDeployment, managed: KubeObject = {}): stri
   const namespace = managed.metadata?.annotations?.["meta.helm.sh/release-namespace"] ?? namespaceOf(deployment);
   return (
     `Upgrade it with Helm: helm upgrade ${nameOr(release, "RELEASE")} CHART --namespace ${nameOr(namespace, "NAMESPACE")} --reset-then-reuse-values\n` +
-    `CHART is dist/charts/${deployment.system.name} (docs/guides/helm.md), or your own chart if it has that as a subchart.`
+    `CHART is dist/charts/${deployment.system.name} (docs/operate/install.md), or your own chart if it has that as a subchart.`
   );
 }
 

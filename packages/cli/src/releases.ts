@@ -58,6 +58,6 @@ export async function refuseDowngrade(deployment: SystemDeployment): Promise<voi
     .find((tag) => isNewer(tag, planned));
   if (newer === undefined) return;
   throw new CliError(
-    `${name} runs release ${newer}, whose data ${planned} may not understand. Nothing was changed. Use coracle ${newer} or later; its docs/upgrading.md says whether and how to go back.`,
+    `${name} runs release ${newer}, whose data ${planned} may not understand. Nothing was changed. Use coracle ${newer} or later; its docs/reference/upgrade-notes.md says whether and how to go back.`,
   );
 }

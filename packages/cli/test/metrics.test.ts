@@ -16,7 +16,7 @@ it("warns of a primary of kvstore that refuses writes, but not of replicas, whic
     `kvstore_is_primary ${path.includes("replica") ? 0 : 1}\nkvstore_writes_blocked ${path.includes("healthy") ? 0 : 1}`;
   const pods = ["healthy", "blocked", "replica"].map((name) => pod(name, {}));
   expect(await metricWarningsOf(details, pods, { raw })).toEqual([
-    "blocked is the primary, and refuses writes. See the runbook KvstoreWritesBlocked.",
+    "blocked is the primary, and refuses writes. See KvstoreWritesBlocked in docs/runbooks/member-down.md",
   ]);
 });
 

@@ -27,7 +27,7 @@ it.each([
   [{ guards: 0, partition: 0 }, "s-guard has no ready pod"],
   [{ guards: -1, updateRevision: "old" }, "No rollout guard is installed to end the hold of s."],
 ])("status warns of %j", (facts, text) => {
-  expect(warnings(facts)).toEqual([expect.stringContaining(text), expect.stringContaining("rollouts.md")]);
+  expect(warnings(facts)).toEqual([expect.stringContaining(text), expect.stringContaining("stuck-rollout")]);
 });
 
 it.each([{ partition: 0 }, { partition: 1, guards: -1 }, { updateRevision: "old", ready: "False" }])(

@@ -101,7 +101,7 @@ describe("a comment on what varies", () => {
 
   it("fits its block everywhere in the manual", () => {
     const docs = join(root, "docs");
-    const pages = ["tutorial.md", ...readdirSync(join(docs, "guides")).map((name) => join("guides", name))];
+    const pages = readdirSync(docs, { recursive: true, encoding: "utf8" });
     for (const page of pages.filter((name) => name.endsWith(".md")))
       expect(() => stepsOf(readFileSync(join(docs, page), "utf8")), page).not.toThrow();
   });

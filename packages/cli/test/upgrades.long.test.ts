@@ -26,7 +26,7 @@ import { holdForNewGuard, withRolloutGuard } from "../src/rollout-guard.ts";
 type Loose = any;
 
 const run = promisify(execFile);
-const guide = readFileSync(join(root, "docs/upgrading.md"), "utf8");
+const guide = readFileSync(join(root, "docs/reference/upgrade-notes.md"), "utf8");
 const commits = [...guide.matchAll(/^\| [^|]+ \| ([0-9a-f]{7,}) \|/gm)].map(([, commit]) => commit as string);
 /** A shallow clone lacks the releases. */
 const isInGit = (name: string) => spawnSync("git", ["cat-file", "-e", name], { cwd: root }).status === 0;

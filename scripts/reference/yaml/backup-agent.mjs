@@ -26,7 +26,7 @@ export function backupAgent({ system, namespace, image }) {
 # ${GENERATED}/backup-agent.mjs.
 # The backup agent: it copies ${agent.copies} to a bucket or folder.
 # \`coracle up ${system} --backup-to URL\` installs it, with a ConfigMap and a Secret of its name.
-# See docs/guides/backups.md.
+# See docs/operate/back-up.md.
 ${head("v1", "ServiceAccount", object)}
 ${agent.rules ? `---${role(agent.rules, object)}` : WITHOUT_ROLE}
 ---

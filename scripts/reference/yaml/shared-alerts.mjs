@@ -21,7 +21,7 @@ export const absence = ({ system, coracle, metric, outage, firstPod }) => [
     reason: "absent",
     summary: "Its pods are gone, or Prometheus has never reached them.",
     action: `${coracle("status")} says whether they run. If they do, look at Prometheus' targets.`,
-    runbook: "docs/guides/monitoring.md#all-pods-are-gone",
+    runbook: "docs/runbooks/no-leader.md#all-pods-are-gone",
   },
 ];
 
@@ -34,7 +34,7 @@ export const starvation = ({ system }) => [
     summary: "{{ $labels.pod }} waits for a core more than half of the time.",
     action:
       "Raise its CPU request or limit, or move it to a node with free cores: kubectl -n {{ $labels.namespace }} top pod {{ $labels.pod }}.",
-    runbook: "docs/guides/busy-nodes.md#a-member-is-starved",
+    runbook: "docs/runbooks/slow-member.md#a-member-is-starved-of-cpu",
   },
 ];
 
@@ -46,7 +46,7 @@ export const readers = ({ system }) => [
     summary:
       "A backup, snapshot or scan has been reading at {{ or $labels.pod $labels.instance }} for an hour. No space is reused meanwhile.",
     action: "Find the slow backup or the member that is copying. End it, or give it a faster link or disk.",
-    runbook: "docs/guides/monitoring.md#reader-too-old",
+    runbook: "docs/runbooks/failing-backups.md#a-backup-or-copy-has-run-for-an-hour",
   },
 ];
 
@@ -58,7 +58,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "critical",
     summary: "The new store serves nobody, because it waits for its backup.",
     action: `kubectl -n {{ $labels.namespace }} logs -l app=${installation}-backup-agent shows the progress, or why there is none.`,
-    runbook: "docs/guides/monitoring.md#waits-for-backup",
+    runbook: "docs/runbooks/failing-backups.md#a-new-store-waits-for-its-backup",
   },
   {
     name: "NoBackups",
@@ -70,7 +70,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "No agent reports a backup.",
     action: `${coracle("status")} says whether a destination is set, and why its agent fails.`,
-    runbook: "docs/guides/monitoring.md#no-backups",
+    runbook: "docs/runbooks/failing-backups.md#there-are-no-backups",
   },
   {
     name: "BackupTooOld",
@@ -81,7 +81,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "critical",
     summary: "A restore would lose the last {{ $value | humanizeDuration }}.",
     action: `${coracle("status")} shows the agent's error.`,
-    runbook: "docs/guides/monitoring.md#backup-too-old",
+    runbook: "docs/runbooks/failing-backups.md#the-newest-backup-is-too-old",
   },
   {
     name: "BaseBackupOverdue",
@@ -92,7 +92,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "A scheduled base backup is more than an hour late.",
     action: `${coracle("backup")} takes one, or says why it fails.`,
-    runbook: "docs/guides/monitoring.md#base-backup-overdue",
+    runbook: "docs/runbooks/failing-backups.md#a-base-backup-is-overdue",
   },
   isStore && {
     name: "BackupGap",
@@ -102,7 +102,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "The archived log has a gap, whose moments can't be restored.",
     action: `${coracle("backups")} shows the gap and its cause.`,
-    runbook: "docs/guides/monitoring.md#backup-gap",
+    runbook: "docs/runbooks/failing-backups.md#the-log-has-a-gap",
   },
   {
     name: "BackupForked",
@@ -111,7 +111,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "critical",
     summary: "The members are a copy of the archived store, or have lost some of its data.",
     action: `${coracle("backups")} shows both histories.`,
-    runbook: "docs/guides/monitoring.md#backup-forked",
+    runbook: "docs/runbooks/failing-backups.md#the-archive-has-forked",
   },
   {
     name: "CopyRunning",
@@ -120,7 +120,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "Another store runs with the same data or keys.",
     action: `${coracle("status")} says where.`,
-    runbook: "docs/guides/monitoring.md#copy-running",
+    runbook: "docs/runbooks/failing-backups.md#a-copy-is-running",
   },
   {
     name: "BackupObjectLost",
@@ -130,7 +130,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "An object is missing from the archive.",
     action: `${coracle("status")} names it.`,
-    runbook: "docs/guides/monitoring.md#backup-object-lost",
+    runbook: "docs/runbooks/failing-backups.md#an-object-of-the-archive-is-lost",
   },
   !isStore && {
     name: "BackupLacksKeys",
@@ -139,7 +139,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "critical",
     summary: "The newest backup lacks private keys that an earlier one has.",
     action: `${coracle("backups")} lists the backups.`,
-    runbook: "docs/guides/monitoring.md#backup-lacks-keys",
+    runbook: "docs/runbooks/failing-backups.md#the-newest-backup-lacks-keys",
   },
   {
     name: "TrialRestoreFailing",
@@ -150,7 +150,7 @@ export const backups = ({ system, installation, coracle, isStore, backedUpMetric
     severity: "warning",
     summary: "The last trial restore has failed, or is three hours late.",
     action: `${coracle("backups")} --verify runs one.`,
-    runbook: "docs/guides/monitoring.md#trial-restore-failing",
+    runbook: "docs/runbooks/failing-backups.md#a-trial-restore-fails",
   },
 ];
 
@@ -165,7 +165,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "critical",
     summary: "A promotion of this standby would lose more than 90 seconds of writes.",
     action: `${coracle("status")} says whether the source's archive has ended, or the standby is slow.`,
-    runbook: "docs/guides/standby.md#the-standby-is-behind",
+    runbook: "docs/runbooks/standby.md#the-standby-is-behind",
   },
   {
     name: "StandbyNotFollowing",
@@ -177,7 +177,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "critical",
     summary: "The standby does not follow its source with all members. Its state is {{ $labels.state }}.",
     action: `${coracle("status")} says what to do. If a promotion was interrupted, repeat its command.`,
-    runbook: "docs/guides/standby.md#the-standby-does-not-follow",
+    runbook: "docs/runbooks/standby.md#the-standby-does-not-follow",
   },
   {
     name: "StandbyAgentDown",
@@ -190,7 +190,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "critical",
     summary: "The standby's agent does not report, so nothing feeds its members.",
     action: `kubectl -n {{ $labels.namespace }} describe pods -l app=${installation}-backup-agent says why.`,
-    runbook: "docs/guides/standby.md#the-standby-does-not-follow",
+    runbook: "docs/runbooks/standby.md#the-standby-does-not-follow",
   },
   {
     name: "StandbyScrubOverdue",
@@ -201,7 +201,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "warning",
     summary: "A copy of the standby has not been checked for six hours.",
     action: `${coracle("status")} --json has each member's last scrub, and the agent's log says why one fails.`,
-    runbook: "docs/guides/standby.md#a-scrub-is-overdue",
+    runbook: "docs/runbooks/standby.md#a-scrub-is-overdue",
   },
   {
     name: "StoreClosed",
@@ -210,7 +210,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "warning",
     summary: "A standby has taken this store's place, so it serves no client.",
     action: `${coracle("status")} names the successor, and the writes that it lacks.`,
-    runbook: "docs/guides/standby.md#the-store-is-closed",
+    runbook: "docs/runbooks/standby.md#the-store-is-closed",
   },
   {
     name: "ParentServing",
@@ -219,7 +219,7 @@ export const standby = ({ system, installation, coracle, metric }) => [
     severity: "critical",
     summary: "The store that this one has replaced has not closed, and may serve clients.",
     action: "Keep clients away from the old site, and scale its members to 0 if it does not close.",
-    runbook: "docs/guides/standby.md#the-parent-still-serves",
+    runbook: "docs/runbooks/standby.md#the-parent-still-serves",
   },
 ];
 
@@ -243,7 +243,7 @@ export const capacity = ({ system, resources }) => [
     severity: "warning",
     summary: "The {{ $labels.resource }} of {{ $labels.pod }} will be full in about {{ $value | printf `%.0f` }} days.",
     action: "Enlarge the PVC or raise the limit, or store less.",
-    runbook: "docs/guides/monitoring.md#running-out-of-disk-or-memory",
+    runbook: "docs/runbooks/full-disk.md#something-is-filling-up",
   },
   {
     name: "NearlyFull",
@@ -252,7 +252,7 @@ export const capacity = ({ system, resources }) => [
     severity: "warning",
     summary: "The {{ $labels.resource }} of {{ $labels.pod }} is {{ $value | humanizePercentage }} full.",
     action: "Enlarge the PVC or raise the limit now.",
-    runbook: "docs/guides/monitoring.md#running-out-of-disk-or-memory",
+    runbook: "docs/runbooks/full-disk.md#something-is-filling-up",
   },
 ];
 
@@ -271,7 +271,7 @@ export const rollouts = ({ system, installation, coracle, metric, statefulSets }
     severity: "warning",
     summary: "Its rollout is unfinished, and replaces no more pods.",
     action: `${coracle("status")} says what it waits for.`,
-    runbook: "docs/guides/rollouts.md#a-rollout-is-stuck",
+    runbook: "docs/runbooks/stuck-rollout.md#find-what-it-waits-for",
   },
   {
     name: "GuardDown",
@@ -284,6 +284,6 @@ export const rollouts = ({ system, installation, coracle, metric, statefulSets }
     severity: "warning",
     summary: "No pod of its rollout guard runs.",
     action: `Begin no upgrade. kubectl -n {{ $labels.namespace }} describe pods -l app=${installation}-guard says why.`,
-    runbook: "docs/guides/rollouts.md#the-guard-is-down",
+    runbook: "docs/runbooks/stuck-rollout.md#the-guard-is-down",
   },
 ];

@@ -100,6 +100,6 @@ withServers("COMMAND describes every command and subcommand as the real servers 
   expect(compared).toBeGreaterThan(300);
   expect(differences.filter((line) => !INTENDED.some((known) => known.test(line)))).toEqual([]);
   const refused = new Set(differences.flatMap((line) => NOT_IN_SCRIPTS.exec(line)?.[1]?.toUpperCase() ?? []));
-  const guide = readFileSync(`${root}/docs/guides/kvstore-and-redis.md`, "utf8");
+  const guide = readFileSync(`${root}/docs/kvstore/compatibility.md`, "utf8");
   expect(/scripts can't call ([^.]+)/.exec(guide)?.[1]?.match(/[A-Z]+/g)).toEqual([...refused].sort());
 });

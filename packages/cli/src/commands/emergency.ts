@@ -36,7 +36,7 @@ interface Emergency {
 const CAUTIONS: Readonly<Record<string, string>> = {
   whitewater: "An empty store has no users, and an old one uses revisions again.",
   blockchain: "The coins of missing wallets are lost, unless you have their recovery phrases.",
-  mezo: "Validators sign heights a second time, and withdrawals are not paused: first stop the sidecar that pays (docs/guides/mezo-disaster-recovery.md).",
+  mezo: "Validators sign heights a second time, and withdrawals are not paused: first stop the sidecar that pays (docs/runbooks/lost-disks.md).",
 };
 
 export function acceptLoss(call: CommandContext, [name = ""]: readonly string[]): Promise<void> {

@@ -44,7 +44,7 @@ export async function drillPluginOf(system: System, calls?: ModuleCalls): Promis
   if (drill === undefined)
     throw usageError(
       `${name} does not say how to drill it. Write into ${settingsFile(system)}: { "coracle": { "drill": "redis" } }\n` +
-        'In place of "redis": "etcd", "http", or the file of a module that exports read and write. See docs/guides/testing-failover.md.',
+        'In place of "redis": "etcd", "http", or the file of a module that exports read and write. See docs/drills/your-service.md.',
     );
   if (isProtocol(drill)) {
     if (Object.hasOwn(protocols, drill)) return serviceOf(system, drill as keyof typeof protocols);
@@ -68,11 +68,11 @@ function protocolByPort({ objects = [] }: System): string | undefined {
 /** What to check if a user's own service does not serve before the first fault. */
 export function startupAdvice(system: System): string {
   if (hasNoFolder(system))
-    return "If the service works, check --client, --port and the --leader options. For a password or a path, see docs/guides/drill-inputs.md.";
+    return "If the service works, check --client, --port and the --leader options. For a password or a path, see docs/drills/charts.md.";
   const { drill = "" } = system;
   const protocolSetting = drill === "http" ? ', "path"' : drill === "redis" ? ', "password"' : "";
   const module = isProtocol(drill)
-    ? "If it speaks another protocol, write a module: see docs/guides/testing-failover.md."
+    ? "If it speaks another protocol, write a module: see docs/drills/your-service.md."
     : `Check ${drill} too.`;
   return `If the service works, check "leader", "port"${protocolSetting} in ${settingsFile(system)}. ${module}`;
 }

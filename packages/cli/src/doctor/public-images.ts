@@ -39,7 +39,7 @@ export function publicImages(items: readonly DeployedObject[], nodes: readonly N
         means: containers.some((each) => each.image === image && each.isPulled)
           ? "it would be pulled from Docker Hub, where this name is not yours: the pull fails, or somebody else's program gets the pod's secrets"
           : "its pods don't start there, because their imagePullPolicy is Never",
-        fix: "load the image into each node, or name your own registry (docs/guides/real-cluster.md)",
+        fix: "load the image into each node, or name your own registry (docs/operate/manifests.md)",
       },
     ];
   });

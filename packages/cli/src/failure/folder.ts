@@ -1,4 +1,4 @@
-/** Reads and writes the folder of a failed drill. docs/stored-formats.md describes it. */
+/** Reads and writes the folder of a failed drill. docs/reference/stored-formats.md describes it. */
 import { createReadStream, createWriteStream } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

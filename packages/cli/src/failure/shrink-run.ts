@@ -136,4 +136,4 @@ export class ShrinkRun {
 }
 
 const ADVICE =
-  "Nothing was shrunk. The runs are on the embedded cluster, and their Secrets have random values. If the service needs its own, or further objects, add --manifests PATH. For its images, see docs/guides/embedded-cluster.md.";
+  "Nothing was shrunk. The runs are on the embedded cluster, and their Secrets have random values. If the service needs its own, or further objects, add --manifests PATH. For its images, see docs/drills/embedded-cluster.md.";

@@ -33,7 +33,7 @@ export function rolloutWarnings(
   if (guard && !guard.status?.readyReplicas)
     lines.push(`The rollout guard ${nameOf(guard)} has no ready pod, so no hold begins or ends.`);
   if (!guard && held.length > 0) lines.push(`No rollout guard is installed to end the hold of ${held.join(", ")}.`);
-  return lines.length > 0 ? [...lines, "If that lasts, see docs/guides/rollouts.md#troubleshooting"] : [];
+  return lines.length > 0 ? [...lines, "If that lasts, see docs/runbooks/stuck-rollout.md#a-rollout-is-stuck"] : [];
 }
 
 const isHeld = ({ spec }: StatefulSet): boolean =>

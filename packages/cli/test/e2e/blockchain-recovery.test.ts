@@ -1,11 +1,12 @@
-/** Runs blockchain's page on disaster recovery against a real S3 server. */
+/** Runs blockchain's runbook for disaster recovery against a real S3 server. */
 import { hasS3Server, program, startS3Server } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { readBackup } from "../../../../systems/blockchain/src/backup/folder.ts";
 import { forgetfulDns, install } from "./installation.ts";
 import { runPage } from "./page.ts";
 
-const PAGE = "docs/guides/blockchain-disaster-recovery.md";
+const PREPARATION = "docs/operate/prepare-for-disaster.md";
+const RUNBOOK = "docs/runbooks/lost-cluster.md";
 const SOON = { timeout: 120_000, interval: 1000 };
 
 it.runIf(program("kubectl") && hasS3Server)(
@@ -31,8 +32,8 @@ it.runIf(program("kubectl") && hasS3Server)(
         "kubectl -n blockchain delete hpa --all && kubectl -n blockchain scale statefulset webserver --replicas=1",
       );
 
-    await runPage(coracle, PAGE, {
-      section: "Prepare",
+    await runPage(coracle, PREPARATION, {
+      section: "Prepare blockchain",
       replace,
       async after(command) {
         if (!command.startsWith("coracle up")) return;
@@ -55,8 +56,8 @@ it.runIf(program("kubectl") && hasS3Server)(
     const [, importKeys] = /To import: (.*)/.exec(await coracle.ok("systems/blockchain/k8s/undeploy.sh --all"))!;
 
     let newer = "";
-    await runPage(coracle, PAGE, {
-      section: "Recover",
+    await runPage(coracle, RUNBOOK, {
+      section: "Recover blockchain",
       replace,
       async after(command) {
         if (command !== "coracle up blockchain") return;

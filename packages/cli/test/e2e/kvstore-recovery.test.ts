@@ -1,4 +1,4 @@
-/** Causes the disasters of kvstore's page, and runs its commands. The second store needs a password and client certificates. */
+/** Causes the disasters of kvstore's runbooks, and follows them. The second store needs a password and client certificates. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { eventually, makeCertificate, program } from "@coracle/testing";
@@ -15,8 +15,8 @@ const status = async (): Promise<Summary> => JSON.parse((await coracle.sh("corac
 const archived = (nowMs = Date.now()) =>
   eventually(status, ({ backups }) => Date.parse(backups.restorableAt) > nowMs, 120_000);
 
-const run = (section: string, options: PageOptions = {}) =>
-  runPage(coracle, "docs/guides/kvstore-disaster-recovery.md", {
+const run = (page: string, section: string, options: PageOptions = {}) =>
+  runPage(coracle, page, {
     section,
     replace: {
       "s3://acme-backups/prod": pathToFileURL(join(coracle.home, "bucket")).href,
@@ -47,7 +47,7 @@ describe.runIf(program("kubectl") && program("redis-cli") && program("openssl"))
   });
   afterAll(() => coracle?.remove());
 
-  it("prepares", () => run("Prepare"));
+  it("prepares", () => run("docs/operate/prepare-for-disaster.md", "Prepare kvstore"));
 
   it("undoes a FLUSHALL", async () => {
     const [{ host, port }] = (await status()).addresses;
@@ -55,14 +55,14 @@ describe.runIf(program("kubectl") && program("redis-cli") && program("openssl"))
     await coracle.ok(`redis-cli -e -h ${host} -p ${port} flushall`);
     const event = await eventually(() => coracle.ok("coracle backups kvstore | grep FLUSHALL"));
     [, beforeFlush] = /--to-time (\S+)/.exec(event);
-    await run("Undo a FLUSHALL");
+    await run("docs/runbooks/mistake.md", "Undo a FLUSHALL in kvstore");
   });
 
-  it("restores beside production", () => run("Restore beside production"));
+  it("restores beside production", () => run("docs/runbooks/mistake.md", "Restore kvstore beside production"));
 
   it("restores a lost cluster", async () => {
     await coracle.ok("coracle cluster delete --yes");
-    await run("The whole cluster is lost", {
+    await run("docs/runbooks/lost-cluster.md", "Recover kvstore", {
       before: (command) => command.startsWith("coracle up kvstore") && requireLogin(),
     });
     expect(await kubectl("get configmap kvstore-config -o yaml")).toContain("TLS_AUTH_CLIENTS");
@@ -76,7 +76,7 @@ describe.runIf(program("kubectl") && program("redis-cli") && program("openssl"))
     await eventually(() => coracle.ok("kvstore put b newer"));
     expect((await coracle.sh("kvstore read invoice")).code).toBeGreaterThan(0);
     await eventually(status, ({ backups }) => backups.problem?.includes("Shard 1"));
-    await run("One shard is lost", {
+    await run("docs/runbooks/lost-disks.md", "One shard of kvstore", {
       after: (command) => command.includes("restore") && eventually(status, ({ shards }) => shards.isBalanced),
     });
     expect(await coracle.ok("kvstore read b")).toContain("newer");

@@ -31,10 +31,10 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 afterAll(() => coracle?.remove());
 
-/** The guide's shell commands, from the first to the last. */
-async function commandsOf(guide: string): Promise<string> {
-  const text = await readFile(join(root, "docs", "guides", guide), "utf8");
-  return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join("\n");
+/** The shell commands of these pages, from the first to the last. */
+async function commandsOf(...pages: string[]): Promise<string> {
+  const texts = await Promise.all(pages.map((page) => readFile(join(root, page), "utf8")));
+  return [...texts.join("\n").matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join("\n");
 }
 
 const type = (lines: string) =>
@@ -48,7 +48,7 @@ describe.runIf(required)("the guides of mezo", () => {
   it(
     "create a chain, inspect it, upgrade it, add and remove a validator, replace a disk",
     async () => {
-      const output = await type(await commandsOf("operating-mezo.md"));
+      const output = await type(await commandsOf("docs/mezo/install.md", "docs/mezo/operate.md"));
       expect(output).toMatch(/configmap\/mezo-genesis-config created[\s\S]*secret\/mezo-node-4-keystore created/);
       expect(output).toMatch(/statefulset.apps\/mezo-node-0 created[\s\S]*pod\/mezo-node-4-0 condition met/);
       expect(output).toMatch(/mezo: 7\/7 pods ready/);
@@ -61,7 +61,7 @@ describe.runIf(required)("the guides of mezo", () => {
   it(
     "pay, deposit tokens from Ethereum, and withdraw some",
     async () => {
-      const output = await type(await commandsOf("mezo-wallets.md"));
+      const output = await type(await commandsOf("docs/mezo/connect.md", "docs/mezo/bridge.md"));
       expect(output).toMatch(/^31611$/m);
       expect(output).toMatch(/^0\.99\d+$/m);
       expect(output).toMatch(/^Lock 1: 0.5 tBTC for 0x/m);
@@ -82,7 +82,7 @@ describe.runIf(required)("the guides of mezo", () => {
       const modules = dirname(dirname(dirname(await realpath(cast as string))));
       await symlink(modules, join(checkout, "node_modules"));
       await cp(join(root, "docs/examples/mezo/pay.mjs"), join(checkout, "pay.mjs"));
-      const [rpc] = (await commandsOf("mezo-wallets.md")).split("\n");
+      const [rpc] = (await commandsOf("docs/mezo/connect.md")).split("\n");
       const output = await type(`${rpc}
       export RPC_URL=$rpc PRIVATE_KEY=0x$(openssl rand -hex 32)
       me=$(cast wallet address $PRIVATE_KEY)

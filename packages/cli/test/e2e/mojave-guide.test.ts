@@ -1,4 +1,4 @@
-/** Runs all commands of the guide to operating mojave as written. */
+/** Runs all commands of the guides to installing and operating mojave as written. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { peerAt } from "@coracle/evm/drill";
@@ -8,6 +8,7 @@ import { forgetfulDns, type Installation, install } from "./installation.ts";
 import { addPodEnv } from "./pod-env.ts";
 
 const required = program("kubectl") && program("openssl");
+const PAGES = ["docs/mojave/install.md", "docs/mojave/operate.md"];
 const TIMEOUT_MS = 300_000;
 const SOON = { timeout: 90_000, interval: 500 };
 const WALLET = "0x1000000000000000000000000000000000000001";
@@ -28,7 +29,7 @@ describe.runIf(required)("the guide of mojave", () => {
   it(
     "has commands that install, show status, pay, switch over, pause and upgrade",
     async () => {
-      const text = await readFile(join(root, "docs", "guides", "operating-mojave.md"), "utf8");
+      const text = (await Promise.all(PAGES.map((page) => readFile(join(root, page), "utf8")))).join("\n");
       const commands = [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block]) => block).join("\n");
       const output = await coracle.ok(`set -e\n${commands}`, { timeoutMs: TIMEOUT_MS });
       expect(output).toMatch(/statefulset.apps\/mojave-node created/);

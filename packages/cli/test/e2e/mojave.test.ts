@@ -31,8 +31,8 @@ let bucket: string;
 afterAll(() => s3?.stop());
 
 /** The schedule is replaced, so that the only backup is from before the drill's deposits and withdrawals. */
-const runRecoveryPage = (section: string) =>
-  runPage(coracle, "docs/guides/mojave-disaster-recovery.md", {
+const runRecoveryPage = (page: string, section: string) =>
+  runPage(coracle, page, {
     section,
     env: s3.env,
     replace: { "s3://acme-backups/prod": bucket, "0 * * * *": `0 0 1 ${((new Date().getMonth() + 6) % 12) + 1} *` },
@@ -91,7 +91,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       s3 = await startS3Server();
       bucket = await s3.createBucket("mojave");
       expect(await coracle.ok("coracle status mojave")).toContain("mojave-signer-2 was never exported");
-      await runRecoveryPage("Prepare");
+      await runRecoveryPage("docs/operate/prepare-for-disaster.md", "Prepare mojave");
       expect(await coracle.ok("coracle status mojave")).not.toContain("never exported");
       const agent = "kubectl auth can-i -n 1sixtech --as system:serviceaccount:1sixtech:mojave-backup-agent";
       for (const what of ["get secret/mojave-signer-keys", "create pod/mojave-signer-0 --subresource exec"])
@@ -152,7 +152,7 @@ describe.runIf(kubectl)("coracle up mojave", () => {
       kubectl delete -n 1sixtech statefulset,deployment,pvc -l 'app!=bitcoin'
       kubectl delete -n 1sixtech lease/sequencer-leader configmap/mojave-custody secret/mojave-signer-keys
       kubectl delete -n 1sixtech configmap/mojave-backup-agent secret/mojave-backup-agent`);
-      await runRecoveryPage("Recover");
+      await runRecoveryPage("docs/runbooks/lost-cluster.md", "Recover mojave");
       expect(await audit()).toMatchObject({ isClean: true, deposits: 2, withdrawals: 2, waiting: 0, held });
       await expect.poll(() => ask("eth_getBalance", WALLET, "latest"), SOON).toBe(TEN_COINS);
     },

@@ -64,7 +64,7 @@ describe.runIf(hasS3Server).each(["kvstore", "whitewater"] as const)(
         "3 of 3": `${members} of ${members}`,
         age1standby: () => recipient,
       };
-      return runPage(shell, "docs/guides/standby.md", { section, replace, ...hooks });
+      return runPage(shell, "docs/operate/standby.md", { section, replace, ...hooks });
     }
 
     /** Expects that `site` takes writes and has all earlier ones, and that the other takes none. */

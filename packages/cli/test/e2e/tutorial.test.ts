@@ -46,8 +46,8 @@ it.runIf(program("redis-cli") && program("kubectl"))("the tutorial's key survive
     "coracle backups kvstore": () => prints(coracle, "coracle backups kvstore", /FLUSHALL/),
     "coracle cluster stop": async () => {
       await loseAllDisks(coracle);
-      await runPage(coracle, "docs/guides/kvstore-disaster-recovery.md", {
-        section: "All disks are lost",
+      await runPage(coracle, "docs/runbooks/lost-disks.md", {
+        section: "All disks of kvstore",
         replace: {
           "s3://acme-backups/prod": `file://${coracle.home}/archive`,
           " --backup-key backup.key": "",

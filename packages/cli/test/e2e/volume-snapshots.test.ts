@@ -1,4 +1,4 @@
-/** Follows docs/guides/volume-snapshots.md, beside the running original. The newest volume comes late. */
+/** Follows docs/operate/volume-snapshots.md, beside the running original. The newest volume comes late. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient, fromKubeconfig, isPodReady, nameOf, resources } from "@coracle/kube";
@@ -10,7 +10,7 @@ import { Site, TIMEOUT_MS, type World } from "./disasters/site.ts";
 import { kvstore, whitewater } from "./disasters/stores.ts";
 import { forgetfulDns, install } from "./installation.ts";
 
-const guide = readFileSync(join(root, "docs/guides/volume-snapshots.md"), "utf8");
+const guide = readFileSync(join(root, "docs/operate/volume-snapshots.md"), "utf8");
 const [SAVE, CREATE] = [...guide.matchAll(/```sh\n(.*?)```/gs)].map(([, commands]) => commands);
 /** Longer than either store waits for a silent member after a power cut, and than the witness's interval. */
 const LATE_MS = 20_000;

@@ -1,4 +1,4 @@
-/** Runs whitewater's page on disaster recovery against a real S3 server, with a disaster in the middle. */
+/** Runs whitewater's runbooks for disaster recovery against a real S3 server, with a disaster in the middle. */
 import { Random } from "@coracle/sim";
 import { hasS3Server, poll, program, type S3Server, startS3Server, testSeed, until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -18,8 +18,8 @@ let clients: RecordingClients;
 let beforeMistake: string;
 let lost: { store: string; restorableAtMs: number; revision: number; atMs: number };
 
-const run = (section: string, options?: PageOptions) =>
-  runPage(coracle, "docs/guides/whitewater-disaster-recovery.md", {
+const run = (page: string, section: string, options?: PageOptions) =>
+  runPage(coracle, page, {
     section,
     replace: { "s3://acme-backups/prod": `'${url}'`, "2027-01-05T11:59:58.417Z": () => beforeMistake },
     ...options,
@@ -58,14 +58,14 @@ describe.runIf(hasS3Server && program("kubectl"))("whitewater's disaster recover
   }, TIMEOUT_MS);
 
   it("undoes a mistake, in place and beside production", async () => {
-    await run("Prepare");
-    await run("Undo a mistake", {
+    await run("docs/operate/prepare-for-disaster.md", "Prepare whitewater");
+    await run("docs/runbooks/mistake.md", "Undo a deletion in whitewater", {
       async before(command) {
         if (command !== "coracle backups whitewater") return;
         beforeMistake = await poll(async () => (await archive()).events[0]?.toTime, Boolean, TIMEOUT_MS);
       },
     });
-    await run("Restore beside production");
+    await run("docs/runbooks/mistake.md", "Restore whitewater beside production");
   });
 
   it("archives without a gap while leaders and the agent are killed", async () => {
@@ -92,7 +92,7 @@ describe.runIf(hasS3Server && program("kubectl"))("whitewater's disaster recover
   });
 
   it("brings the newest moment into a new cluster, at a revision that was never used", async () => {
-    await run("The cluster is lost");
+    await run("docs/runbooks/lost-cluster.md", "Recover whitewater");
     await connect();
     const { content, revision } = await pods.range("clients/");
     clients.expectContentAt(lost.restorableAtMs, content);

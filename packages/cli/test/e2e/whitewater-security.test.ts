@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { forgetfulDns, install } from "./installation.ts";
 import { runPage } from "./page.ts";
 
-const PAGE = "docs/guides/whitewater-security.md";
+const PAGE = "docs/whitewater/security.md";
 
 it.runIf(program("kubectl") && program("openssl"))("whitewater takes writes while its CA is rotated", async () => {
   const coracle = await install(forgetfulDns);

@@ -6,7 +6,7 @@
  * 3. A template that has not made a member healthy gets no member that was healthy when it was tried.
  * 4. A member is healthy only if its kubelet says so, and no guard objects. It is down only if its kubelet says so.
  *
- * docs/decisions/043-a-guard-paces-rollouts.md explains why the two kinds of StatefulSets are held differently.
+ * docs/internals/decisions/043-a-guard-paces-rollouts.md explains why the two kinds of StatefulSets are held differently.
  */
 import { HELD_MIN_READY_SECONDS, HELD_PARTITION, isManualRollout } from "@coracle/kube";
 import { type Action, normal, warning } from "./actions.ts";

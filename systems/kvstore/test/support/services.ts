@@ -1,6 +1,6 @@
 /**
  * What managed services forbid, by their own documentation. This table makes the stand-ins (stand-in.ts) and the table in
- * docs/guides/kvstore-from-redis.md. It lists only commands that a migration tries. No real service was asked.
+ * docs/reference/kvstore-migration.md. It lists only commands that a migration tries. No real service was asked.
  */
 
 export interface Service {
@@ -75,7 +75,11 @@ export const SERVICES: readonly Service[] = [
   { name: "a server without DUMP", forbids: ["PSYNC", "DUMP"], comparisons: 0 },
 ];
 
-const OUTCOMES = ["is refused by `check`: [copy a dump](#copy-a-dump)", "compares once", "compares twice"];
+const OUTCOMES = [
+  "is refused by `check`: [copy a dump](../kvstore/migrate.md#copy-a-dump)",
+  "compares once",
+  "compares twice",
+];
 
 export function guideRowOf(service: Service): string {
   const { name, documentation, forbids, assumed, only, sections, heartbeat, comparisons } = service;

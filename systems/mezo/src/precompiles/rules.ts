@@ -1,4 +1,4 @@
-/** The rules that a running chain can switch on at a height. See docs/decisions/031-rules-change-on-the-chain.md. */
+/** The rules that a running chain can switch on at a height. See docs/internals/decisions/031-rules-change-on-the-chain.md. */
 import { type Activations, fromHex, type OnChainRules, readActivations, type StateReader } from "@coracle/evm";
 import { addresses } from "./addresses.ts";
 

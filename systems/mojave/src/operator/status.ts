@@ -113,7 +113,7 @@ export function statusOf({ sequencer, failures, sinceBlockMs, blockMs }: StatusS
       ...(hasSingleKey && bitcoinChainName(records) === "main" ? [SINGLE_KEY] : []),
       ...deferredWithdrawals(records),
       ...(role === "primary" ? slowMembers : []).map(
-        (slow) => `${slow.id} ${describeSlow(slow)}. See the runbook MojaveSlowMember.`,
+        (slow) => `${slow.id} ${describeSlow(slow)}. See docs/runbooks/slow-member.md`,
       ),
     ],
     problems: [

@@ -1,4 +1,4 @@
-/** The rules that a running rollup can switch on at a height. See docs/decisions/031-rules-change-on-the-chain.md. */
+/** The rules that a running rollup can switch on at a height. See docs/internals/decisions/031-rules-change-on-the-chain.md. */
 import type { ChainReader, OnChainRules } from "@coracle/evm";
 
 /** A rule's position is its number on the chain: add at the end, and never remove one. */

@@ -1,5 +1,5 @@
 # Members recognize each other by this Secret. The first pod fills in a random `secret`. Applying this file again does
-# not change it. docs/security.md says how to change it yourself.
+# not change it. docs/operate/security.md says how to change it yourself.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,7 +1,7 @@
 /**
  * Protocol Buffers defined by tables: a message is a list of fields, and its TypeScript type is inferred from them.
  *
- * Unlike a general library, the reader stops at a given number of messages (docs/decisions/026). Unknown fields are
+ * Unlike a general library, the reader stops at a given number of messages (docs/internals/decisions/026). Unknown fields are
  * skipped, as the format requires. Decoded values may share memory with the input.
  */
 import type { Field } from "./fields.ts";

@@ -1,5 +1,5 @@
 /**
- * Network namespaces for pods (docs/decisions/001). To the rest of the cluster, such a pod looks like any other: it
+ * Network namespaces for pods (docs/internals/decisions/001). To the rest of the cluster, such a pod looks like any other: it
  * listens on its loopback address, and connects from it.
  */
 import { Worker } from "node:worker_threads";

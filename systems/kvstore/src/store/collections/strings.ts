@@ -1,5 +1,5 @@
 /**
- * Reads strings in both of their layouts (docs/decisions/034). A "whole" string is in its key's row (value.ts). A
+ * Reads strings in both of their layouts (docs/internals/decisions/034). A "whole" string is in its key's row (value.ts). A
  * "split" one is stored like a large collection: a head of the kind `string` (head.ts), whose size is the
  * length, and numbered pieces (parts.ts). So whatever copies, moves or collects parts serves strings too.
  *
