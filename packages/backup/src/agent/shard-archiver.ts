@@ -249,8 +249,10 @@ export class ShardArchiver {
     );
   }
 
+  /** Only those since the keys last changed: the log after an earlier one is partly encrypted for other keys. */
   #basesWithPresentKeys(): Base[] {
-    return this.#bases.filter(({ recipients }) => recipients.join() === this.#context.recipients.join());
+    const keys = this.#context.recipients.join();
+    return this.#bases.slice(this.#bases.findLastIndex(({ recipients }) => recipients.join() !== keys) + 1);
   }
 
   /** The newest base that the log continues, or has yet to reach. */

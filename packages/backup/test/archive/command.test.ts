@@ -74,6 +74,19 @@ test("a new key gets a base backup of its own", async () => {
   expect(await backups(`verify --backup-key ${dir}/key`)).toMatchObject({ code: 0, errors: "" });
 });
 
+test("a key that returns, as after a rollback, restores the newest moment without the key in between", async () => {
+  using destination = await openDestination(env.BACKUP_URL);
+  const other = await parseRecipients(await generateKeyFile(), "the key");
+  for (const each of [other, recipients]) {
+    await using agent = await startAgent(store.system, { destination, recipients: each });
+    await agent.flush();
+    store.write("more");
+    await agent.flush();
+  }
+  await unpackBackup(chunksOf((await backups("fetch --out - --backup-key -")).bytes), out);
+  expect(await readRebuilt(out)).toEqual({ 0: ["secret-1", "more", "more"] });
+});
+
 test("restore archives what it replaces, and says how to get it back", async () => {
   store.write("later");
   expect(await backups("restore --backup-key - --dry-run")).toMatchObject({ code: 0 });
