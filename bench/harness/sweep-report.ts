@@ -1,7 +1,18 @@
 /** The page of a sweep (sweep.ts), and the check that it leaves out no call. */
 import { median } from "./measure.ts";
 import { fixed, type Row, table } from "./report.ts";
-import { type Cell, type Growth, MAX_RATIO, type Result, ratioOf, SIZES, type Size, type Suite } from "./sweep.ts";
+import {
+  type Cell,
+  type Growth,
+  MAX_RATIO,
+  MAX_WARM_UP_MS,
+  type Result,
+  ratioOf,
+  SIZES,
+  type Size,
+  type Suite,
+  WARM_UP_CALLS,
+} from "./sweep.ts";
 
 /** What ten times the data may cost. */
 const TENFOLD: Readonly<Record<Growth, number>> = { 1: 1, "log n": 1.3, n: 10, "n log n": 13, "n²": 100 };
@@ -26,6 +37,31 @@ function growthOf(result: Result, side: "ours" | "peer"): number {
   return at("tenfold") / at("usual");
 }
 
+const slowOf = (results: readonly Result[]): Result[] =>
+  results
+    .filter((result) => ratioOf(worstOf(result)) > MAX_RATIO)
+    .sort((a, b) => ratioOf(worstOf(b)) - ratioOf(worstOf(a)));
+
+function summaryRow(title: string, results: readonly Result[]): Row {
+  const worst = results.reduce((a, b) => (ratioOf(worstOf(b)) > ratioOf(worstOf(a)) ? b : a));
+  const medianOf = (cells: readonly Cell[]): string => figure(median(cells.map((cell) => ratioOf(cell))));
+  const [warm, cold] = [results.flatMap(({ cells }) => cells), results.flatMap(({ cold }) => cold ?? [])];
+  const counts = [results.length, slowOf(results).length];
+  return [title, ...counts, medianOf(warm), medianOf(cold), `${figure(ratioOf(worstOf(worst)))}, ${labelOf(worst)}`];
+}
+
+function summaryTable(peer: string, results: readonly Result[]): string {
+  const ofApplications = results.filter(({ isForTools }) => !isForTools);
+  const groups = {
+    all: results,
+    "what applications send": ofApplications.length < results.length ? ofApplications : [],
+  };
+  return table(
+    [`CPU time to ${peer}`, "workloads", `above ${MAX_RATIO} times`, "median", "median, cold", "worst"],
+    Object.entries(groups).flatMap(([title, group]) => (group.length > 0 ? [summaryRow(title, group)] : [])),
+  );
+}
+
 function slowRow(result: Result): Row {
   const cell = worstOf(result);
   const figures = [cell.ours.mainThread, cell.ours.allThreads, cell.peer.allThreads, ratioOf(cell)];
@@ -47,8 +83,12 @@ function suiteTable(
   const text = (cell: Cell): string => `${figure(cell.ours.allThreads)} (${figure(ratioOf(cell))} ×)`;
   const rows = results
     .filter(({ suite }) => suite === name)
-    .map((result) => [`\`${result.name}\``, ...measured.map((size) => cellsAt(result, size).map(text).join("; "))]);
-  return rows.length > 0 ? [table([name, ...measured.map((size) => sizes[size] ?? size)], rows)] : [];
+    .map((result) => [
+      `\`${result.name}\``,
+      result.cold ? text(result.cold) : "",
+      ...measured.map((size) => cellsAt(result, size).map(text).join("; ")),
+    ]);
+  return rows.length > 0 ? [table([name, "cold", ...measured.map((size) => sizes[size] ?? size)], rows)] : [];
 }
 
 const section = (title: string, head: readonly string[], rows: readonly Row[]): string[] =>
@@ -63,18 +103,15 @@ export function sweepReport(
   const wrong = all.flatMap((result) => (result.problem ? [[labelOf(result), result.problem]] : []));
   if (wrong.length > 0) process.exitCode = 1;
   const results = all.filter(({ problem }) => !problem);
-  const ratios = results.flatMap(({ cells }) => cells.map((cell) => ratioOf(cell)));
-  const slow = results.filter((result) => ratioOf(worstOf(result)) > MAX_RATIO);
-  slow.sort((a, b) => ratioOf(worstOf(b)) - ratioOf(worstOf(a)));
   const growing = results.filter((result) => growthOf(result, "ours") > GROWTH_TOLERANCE * TENFOLD[result.growth]);
   return [
-    `${results.length} workloads, in ${fixed(ratios.length)} measurements. The median takes ${figure(median(ratios))} times ${peer}'s CPU time. ` +
-      `${ratios.filter((ratio) => ratio > MAX_RATIO).length} measurements of ${slow.length} workloads take more than ${MAX_RATIO} times, and ${growing.length} workloads grow faster than documented.`,
+    summaryTable(peer, results),
+    `The median is that of all sizes, idle and after writes. A workload is above ${MAX_RATIO} times if one of those is. Each is first warmed by ${fixed(WARM_UP_CALLS)} calls, or for ${MAX_WARM_UP_MS} ms of CPU time if they take longer. "Cold" is the first batch of that warm-up.`,
     ...section("Wrong replies", ["workload", "problem"], wrong),
     ...section(
       `Above ${MAX_RATIO} times`,
       ["µs for a call", "worst case", "main thread", "all threads", peer, "ratio"],
-      slow.map(slowRow),
+      slowOf(results).map(slowRow),
     ),
     ...section(
       "Faster growth than documented",
@@ -82,7 +119,7 @@ export function sweepReport(
       growing.map(growthRow),
     ),
     "## All workloads",
-    `Microseconds of all threads for one call, and the ratio to ${peer}: idle; after writes.`,
+    `Microseconds of all threads for one call, and the ratio to ${peer}: cold, and at each size when idle; after writes.`,
     ...suites.flatMap((suite) => suiteTable(suite, results)),
   ];
 }

@@ -1,6 +1,7 @@
 /**
  * A sweep measures the CPU time of every call that a server offers, beside a peer: on data of three sizes, idle and
- * just after writes. This file knows no protocol. Both servers get the same calls, so their replies can be compared.
+ * just after writes. Each workload is warmed by a count of calls, and the cost of its first calls is kept apart. This
+ * file knows no protocol. Both servers get the same calls, so their replies can be compared.
  */
 import { type Cost, costOf } from "./cpu-clock.ts";
 import { alternate, pluck } from "./measure.ts";
@@ -38,7 +39,10 @@ export interface Batch {
 export interface Workload<S, R> {
   readonly name: string;
   readonly growth: Growth;
+  /** In one batch. */
   readonly maxCalls?: number | undefined;
+  /** Operators and their tools send it, and applications hardly ever. */
+  readonly isForTools?: boolean;
   /** Not measured: makes what the calls will use up. */
   prepare?(server: S, batch: Batch): Promise<unknown>;
   run(server: S, batch: Batch): Promise<R>;
@@ -70,6 +74,9 @@ export interface Result {
   readonly suite: string;
   readonly name: string;
   readonly growth: Growth;
+  readonly isForTools: boolean;
+  /** The first batch, for which V8 has compiled only what earlier workloads share with this one. */
+  cold?: Cell;
   readonly cells: Cell[];
   /** Why the replies were not accepted. The workload is measured no further then. */
   problem?: string | undefined;
@@ -85,11 +92,12 @@ export interface SweepOptions {
 /** A batch has a fixed cost, such as a sync of the log, which would hide the cost of a few cheap calls. */
 const FIRST_CALLS = 32;
 const MAX_CALLS = 2000;
-/** V8 compiles during the first batches, so they are repeated while they get cheaper by more than this factor. */
-const STILL_WARMING = 0.85;
-const MAX_BATCHES = 7;
-/** A result above the limit is believed only after this many batches. The first may also have started a thread. */
-const BATCHES_TO_CONFIRM = { idle: 4, "after writes": 2 };
+export const WARM_UP_CALLS = 5000;
+const WARM_UP_BATCHES = 10;
+/** Slow calls end the warm-up at this much CPU time of either server. V8 optimizes their loops within a few calls. */
+export const MAX_WARM_UP_MS = 500;
+/** The same number for a good result as for a bad one. */
+const BATCHES = { idle: 3, "after writes": 2 };
 /** A call that takes the time of this many batches is repeated only once. */
 const SLOW_BATCHES = 4;
 const SETTLING_SAMPLES = 30;
@@ -142,6 +150,8 @@ class Trial<S extends Server, R> {
   readonly #suite: Suite<S, R>;
   readonly #workload: Workload<S, R>;
   readonly #batchMicros: number;
+  readonly #maxCalls: number;
+  readonly #states: readonly State[];
   #count = 0;
 
   constructor(servers: readonly S[], suite: Suite<S, R>, workload: Workload<S, R>, batchMs: number) {
@@ -149,41 +159,56 @@ class Trial<S extends Server, R> {
     this.#suite = suite;
     this.#workload = workload;
     this.#batchMicros = 1000 * batchMs;
-    this.result = { suite: suite.name, name: workload.name, growth: workload.growth, cells: [] };
+    this.#maxCalls = workload.maxCalls ?? MAX_CALLS;
+    this.#states = suite.write ? STATES : ["idle"];
+    const { name, growth, isForTools = false } = workload;
+    this.result = { suite: suite.name, name, growth, isForTools, cells: [] };
   }
 
   async measure(size: Size): Promise<void> {
-    const { growth, maxCalls = MAX_CALLS } = this.#workload;
-    this.#count = Math.ceil((this.#count || Math.min(FIRST_CALLS, maxCalls)) / (growth.startsWith("n") ? 10 : 1));
-    for (const state of STATES)
-      if (!this.result.problem && (state === "idle" || this.#suite.write))
-        this.result.cells.push(await this.#cheapest(size, state));
+    const share = this.#workload.growth.startsWith("n") ? 0.1 : 1;
+    this.#count = Math.ceil(share * (this.#count || Math.min(FIRST_CALLS, this.#maxCalls)));
+    // Small data may be stored differently from usual data. The tenfold runs the same code as the usual.
+    if (size !== "tenfold") await this.#warmUp(size);
+    for (const state of this.#states)
+      if (!this.result.problem) this.result.cells.push(await this.#cheapest(size, state));
+  }
+
+  async #warmUp(size: Size): Promise<void> {
+    const perBatch = Math.min(WARM_UP_CALLS / WARM_UP_BATCHES, this.#maxCalls);
+    let [callsLeft, microsLeft] = [WARM_UP_BATCHES * perBatch, 1000 * MAX_WARM_UP_MS];
+    let count = this.#count;
+    for (let batch = 0; count > 0 && !this.result.problem; batch++) {
+      const cell = await this.#runBatch(size, this.#states[batch % this.#states.length] as State, count);
+      this.result.cold ??= cell;
+      this.#count = this.#fitting(cell);
+      const micros = Math.max(cell.ours.allThreads, cell.peer.allThreads);
+      callsLeft -= count;
+      microsLeft -= count * micros;
+      count = Math.min(perBatch, callsLeft, Math.floor(microsLeft / micros));
+    }
+  }
+
+  /** How many such calls fill a batch. */
+  #fitting({ ours }: Cell): number {
+    return Math.min(Math.ceil(this.#batchMicros / Math.max(ours.mainThread, ours.allThreads / 3)), this.#maxCalls);
   }
 
   /** Compilation and other programs only ever add time, so each server's cheapest batch counts. */
   async #cheapest(size: Size, state: State): Promise<Cell> {
-    let best: Cell | undefined;
-
-    for (let batches = 1; ; batches++) {
-      const cell = await this.#runBatch(size, state);
-      const { allThreads } = cell.ours;
-      const isWarming = best ? allThreads < STILL_WARMING * best.ours.allThreads : this.result.cells.length === 0;
-      best = best ? { size, state, ours: least(best.ours, cell.ours), peer: least(best.peer, cell.peer) } : cell;
-
-      const fitting = Math.ceil(this.#batchMicros / Math.max(best.ours.mainThread, best.ours.allThreads / 3));
-      const count = Math.min(fitting, this.#workload.maxCalls ?? MAX_CALLS);
-      const isUnconfirmed = ratioOf(best) > MAX_RATIO && batches < BATCHES_TO_CONFIRM[state];
-      const isInDoubt = isWarming || isUnconfirmed || count > 1.5 * this.#count;
-      const isSlow = best.ours.allThreads > SLOW_BATCHES * this.#batchMicros;
-      const isExhausted = batches >= (isSlow ? 2 : MAX_BATCHES);
-      this.#count = Math.max(count, state === "idle" ? 1 : this.#count);
-      if (!isInDoubt || isExhausted || this.result.problem) return best;
+    let best = await this.#runBatch(size, state, this.#count);
+    const batches = best.ours.allThreads > SLOW_BATCHES * this.#batchMicros ? 2 : BATCHES[state];
+    for (let batch = 1; batch < batches && !this.result.problem; batch++) {
+      this.#count = Math.max(this.#fitting(best), state === "idle" ? 1 : this.#count);
+      const { ours, peer } = await this.#runBatch(size, state, this.#count);
+      best = { size, state, ours: least(best.ours, ours), peer: least(best.peer, peer) };
     }
+    return best;
   }
 
   /** When idle, work that the calls put off counts too. After writes, it can't be told from that of those writes. */
-  async #runBatch(size: Size, state: State): Promise<Cell> {
-    const batch = nextBatch(size, this.#count);
+  async #runBatch(size: Size, state: State, count: number): Promise<Cell> {
+    const batch = nextBatch(size, count);
     const costs: Cost[] = [];
     const replies: R[] = [];
     for (const server of this.#servers) {

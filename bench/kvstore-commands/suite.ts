@@ -13,6 +13,10 @@ export interface RedisSuite extends Suite<RedisServer, string> {
   readonly workloads: readonly RedisWorkload[];
 }
 
+/** The commands that look at a server, configure it or move its keys, and those that only kvstore's own client sends. */
+const FOR_TOOLS =
+  /^(ACL|CLIENT|COMMAND|CONFIG|COPY|DUMP|FUNCTION|INFO|KEYS|LASTSAVE|LATENCY|MEMORY|MODULE|MOVE|OBJECT|PUBSUB|READRANGE|RESTORE|ROLE|SCRIPT|SLOWLOG|STATUS|SWAPDB|XINFO)\b|FLUSH/;
+
 const OTHER_WRITES = inBatches("MSET", 200, (i) => `other:${i} value`);
 
 async function sendChecked({ send }: RedisServer, commands: readonly Words[]): Promise<string> {
@@ -44,6 +48,7 @@ function workloadOf(row: TableRow, counts: Record<Size, number>, words: Table["w
     name: template,
     growth,
     maxCalls,
+    isForTools: FOR_TOOLS.test(template),
     commands,
     async prepare(server, batch) {
       if (before) await sendChecked(server, expand(before, batch, counts[batch.size], words));
