@@ -3,11 +3,11 @@
  * drill.md and shrink.md. Run: npm run bench -- all [name …]
  */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, readFileSync } from "node:fs";
+import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { findProgram } from "./harness/processes.ts";
-import { pageFor, recordAll, sampleBusyCores } from "./harness/record.ts";
+import { pageFor, recordAll, recordedPath, sampleBusyCores } from "./harness/record.ts";
 import { OUT } from "./harness/report.ts";
 import { trackSteal } from "./harness/steal.ts";
 
@@ -25,7 +25,6 @@ const PROGRAMS = {
   anvil: "ANVIL",
   bcoin: "BCOIN",
   "a folder with BullMQ": "BULLMQ",
-  "another checkout": "BASELINE",
   "wasmoon and the other libraries": "LIBRARIES",
 };
 
@@ -45,8 +44,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   kvstore: { args: ["--keys", "4000000"], needs: ["valkey-server", "redis-benchmark"] },
   "kvstore-commands": { needs: ["valkey-server"] },
   "kvstore-disk": { needs: ["kvrocks", "valkey-server", "redis-benchmark"] },
-  "kvstore-counts": { needs: ["valkey-server"] },
-  "kvstore-scans": { needs: ["valkey-server"] },
+  counts: { args: ["--without-comparison"] },
   "busy-node": { args: ["--cores", "0.1"], needs: ["kubectl", "valkey-server", "etcd", "etcdctl"] },
   "busy-drill": {},
   "kvstore-commits": { needs: ["valkey-server"] },
@@ -60,18 +58,21 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-cutover": { needs: ["valkey-server", "a folder with BullMQ"] },
   "kvstore-scan-pause": { args: ["--keys", "1000000"], needs: ["valkey-server"] },
   "kvstore-migration": { needs: ["kubectl", "valkey-server", "a folder with BullMQ"] },
-  backup: { args: ["--gigabytes", "5"], needs: ["weed", "redis-benchmark"] },
+  backup: { args: ["--gigabytes", "1"], needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
   "whitewater-calls": { needs: ["etcd"] },
   "whitewater-perf": { needs: ["etcd", "etcdctl"] },
+  "whitewater-promote": {},
+  "whitewater-restore": {},
+  "slow-members": {},
   discovery: { args: ["3"], needs: ["kubectl"] },
   libraries: { needs: ["wasmoon and the other libraries"] },
   blockchain: { needs: ["bcoin", "redis-server"] },
   evm: { needs: ["anvil"] },
   "evm-methods": { needs: ["anvil"] },
   "evm-accounts": { args: ["10000000"] },
-  regression: { needs: ["another checkout", "redis-benchmark"] },
   mezo: {},
+  "mezo-kills": {},
   mojave: { needs: ["kubectl", "anvil"] },
 };
 
@@ -83,11 +84,7 @@ function refuse(reason: string): never {
 const runNode = (file: string, args: readonly string[] = []): boolean =>
   spawnSync(process.execPath, [join(root, file), ...args], { stdio: "inherit" }).status === 0;
 
-function save(name: string): void {
-  const pathOf = (page: string): string => join(root, "bench/results", `${page}.md`);
-  const recorded = existsSync(pathOf(name)) ? readFileSync(pathOf(name), "utf8") : "";
-  copyFileSync(join(OUT, `${name}.md`), pathOf(pageFor(name, recorded, process.versions.node)));
-}
+const save = (name: string): void => copyFileSync(join(OUT, `${name}.md`), recordedPath(pageFor(name)));
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(RECORDED);
 const unknown = names.find((name) => !Object.hasOwn(RECORDED, name));

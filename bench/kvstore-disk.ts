@@ -7,8 +7,10 @@
  * checkout. `--only` selects the workloads whose names match; a GET needs the SET before it. `--kib` is the size of
  * the large values. Their number follows from it, so that the data has the same size.
  */
+import { pluck } from "./harness/measure.ts";
+import { MEMORY_NOTE, memoryRow } from "./harness/memory.ts";
 import { parseOptions } from "./harness/options.ts";
-import { benchmark, fixed, type Row } from "./harness/report.ts";
+import { benchmark, fixed, type Row, table } from "./harness/report.ts";
 import { COSTS_NOTE, compare, comparisonTable } from "./kvstore/compare.ts";
 import { command, type Exchange, keyOf, OK, runLoad } from "./kvstore/load.ts";
 import {
@@ -61,8 +63,9 @@ const measure = async (systems: readonly System[], work: Workload, count: number
 await benchmark(async () => {
   const ours = [await startKvstore("sync"), ...(await startBaseline())];
   const [kvrocks, valkey] = [await startKvrocks(), await startValkey()];
-  const cold = await measure([valkey, ...ours], waitedWrites("just after the start"), 1, 0);
   const systems = [kvrocks, ...[...ours, valkey].filter(({ name }) => name !== without)];
+  const idle = memoryRow("idle", pluck(systems, "pids"));
+  const cold = await measure([valkey, ...ours], waitedWrites("just after the start"), 1, 0);
   const rows: Row[] = [];
   for (const work of WORKLOADS) rows.push(...(await measure(systems, work, rounds, 1)));
   const warm = await measure([valkey, ...ours], waitedWrites("warm"), rounds, 1);
@@ -74,5 +77,8 @@ await benchmark(async () => {
     "## When Valkey waits for three disks too",
     "Valkey gets SET and `WAITAOF 1 2 0` in one write, and every reply is checked. Just after the start, V8 has not compiled kvstore's code yet. The ratio also depends on how fast the disk is beside the processors.",
     comparisonTable("Valkey", [...cold, ...warm]),
+    "## Memory",
+    MEMORY_NOTE,
+    table(["MiB of a member", ...pluck(systems, "name")], [idle, memoryRow("after the loads", pluck(systems, "pids"))]),
   ];
 });

@@ -23,7 +23,7 @@ const KVROCKS_MEMORY = { "rocksdb.block_cache_size": limit / 4, "rocksdb.write_b
 await benchmark(async () => {
   const systems = [
     await withMemoryLimit(limitBytes, () => startKvrocks(1, KVROCKS_MEMORY)),
-    await withMemoryLimit(limitBytes, () => startKvstore("sync", 1, undefined, heapFlagFor(limit))),
+    await withMemoryLimit(limitBytes, () => startKvstore("sync", 1, undefined, [heapFlagFor(limit)])),
     ...(await withMemoryLimit(limitBytes, () => startBaseline(1, heapFlagFor(limit)))),
   ];
   const rows = await compare(systems, loading(keys), { rounds: 1, warmUp: 0 });

@@ -2,7 +2,7 @@
  * Compares whitewater with Debian's etcd on this machine, in the same run and with the same clients. Each has three
  * members, and makes every write durable on a majority before it answers. Run: npm run bench -- whitewater
  *
- *     npm run bench -- whitewater [--rounds 3] [--seconds 3] [--kills 5] [--loads s,m,l] [--clients 1,16,100,1000]
+ *     npm run bench -- whitewater [--rounds 3] [--seconds 3] [--kills 5] [--clients 1,16,100,1000]
  *         [--wide] [--large 200000] [--only etcd]
  *
  * If `KUBE_APISERVER=` names that program, or it is on the PATH, writes through it are measured too.
@@ -11,10 +11,10 @@
 import { execFileSync } from "node:child_process";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, median, pluck } from "./harness/measure.ts";
+import { MEMORY_NOTE, memoryRow } from "./harness/memory.ts";
 import { parseOptions } from "./harness/options.ts";
-import { cpuSeconds, findProgram, residentMb } from "./harness/processes.ts";
+import { cpuSeconds, findProgram } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
-import { CHECK_HEAD, checkPerf } from "./whitewater/check-perf.ts";
 import { timeFailover } from "./whitewater/failover.ts";
 import { apiServerVersion, type Create, createConfigMaps, startApiServer } from "./whitewater/kube-apiserver.ts";
 import { LARGE_HEAD, large } from "./whitewater/large.js";
@@ -26,7 +26,6 @@ const options = parseOptions({
   rounds: 3,
   seconds: 3,
   kills: 5,
-  loads: "s,m,l",
   clients: [1, 16, 100, 1000],
   large: 0,
   /** Long ranges and many watchers. */
@@ -112,41 +111,51 @@ async function kills(systems: readonly System[]): Promise<Row[]> {
   return results.map((ms, i) => [systems[i]!.name, ms.map(Math.round).join(", "), spread(ms)]);
 }
 
-const memoryOf = (systems: readonly System[]): string =>
-  systems.map((system) => `${system.name} ${system.pids().map(residentMb).join(", ")}`).join("; ");
-
 const etcdVersion = execFileSync("etcd", ["--version"], { encoding: "utf8" }).split("\n")[0];
 
 await benchmark(async () => {
   const systems: System[] = [];
   if (options.only !== "etcd") systems.push(await startWhitewater());
   if (options.only !== "whitewater") systems.push(await startEtcd());
-  const idle = memoryOf(systems);
+  const memory = [
+    memoryRow(
+      "idle",
+      systems.map(({ pids }) => pids()),
+    ),
+  ];
   // Warm up first: V8 compiles code while it runs, and the results should be those of a server that has been running
   // for a while.
   for (const { ports } of systems) await load(ports, 100, seconds, PUT, put);
   const keyRows = await singleKeys(systems);
+  memory.push(
+    memoryRow(
+      "after the puts and gets",
+      systems.map(({ pids }) => pids()),
+    ),
+  );
   const wideRows = options.wide ? await wide(systems) : [];
   const kubernetes = await withCleanup(() => throughKubernetes(systems));
   const killRows = await kills(systems);
-  const checks: Row[] = [];
-  for (const size of options.loads.split(",").filter(Boolean))
-    for (const system of systems) checks.push((await checkPerf(system, size)).row);
   const largeRows: Row[] = [];
   if (options.large > 0) for (const system of systems) largeRows.push(...(await large(system, options.large)));
-  const memory = `Resident memory in MB, idle: ${idle}. At the end: ${memoryOf(systems)}.`;
+  memory.push(
+    memoryRow(
+      "at the end",
+      systems.map(({ pids }) => pids()),
+    ),
+  );
   return [
     `Three members of whitewater and three of etcd (${etcdVersion}, its own defaults but for the quota) on one machine, clients included; every acknowledged write is synced by a majority. CPU: user and system time of all three members together.`,
-    `## \`etcdctl check perf\`\n\nEtcd's clients ask all three members in turn. It asks for 150 (s), 1,000 (m) and 8,000 (l) writes a second for a minute, and fails below 90 % of that, at a request of more than 0.5 s or a standard deviation of more than 0.1 s.`,
-    table(CHECK_HEAD, checks),
-    `## Questions from many connections\n\nConnections are spread over the members, each has one question under way. ${rounds} rounds of ${seconds} s.`,
+    `## Requests from many connections\n\nConnections are spread over the members, each has one request under way. ${rounds} rounds of ${seconds} s.`,
     table(LOAD_HEAD, [...keyRows, ...wideRows]),
     ...kubernetes,
     `## Very many keys at once\n\n${options.large} keys of 1 KiB, and one client that writes all the time, one write after the other, each through the next member.`,
     table(LARGE_HEAD, largeRows),
     "## `kill -9` of the leader to the next acknowledged write, ms",
     table(["", "each round", "median"], killRows),
-    memory,
+    "## Memory",
+    MEMORY_NOTE,
+    table(["MiB of a member", ...pluck(systems, "name")], memory),
     "See [what bounds it](../whitewater/bounds.md).",
   ];
 });

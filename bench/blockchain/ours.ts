@@ -43,9 +43,9 @@ export async function connectNode(child: ChildProcess, port: number, rpcPort: nu
   return { child, pid: child.pid as number, port, rpc, height };
 }
 
-export async function startOurNode(dir: string, env: NodeJS.ProcessEnv = {}, checkout = root) {
+export async function startOurNode(dir: string, env: NodeJS.ProcessEnv = {}) {
   const [port = 0, webPort = 0, rpcPort = 0, healthPort] = await freePorts(4);
-  const child = startProcess(process.execPath, [join(checkout, PROGRAM), "node"], {
+  const child = startProcess(process.execPath, [join(root, PROGRAM), "node"], {
     stdio: ["ignore", "ignore", "inherit"],
     env: {
       ...process.env,

@@ -1,6 +1,9 @@
 /** Decides whether a run may be recorded: only if the machine was idle around it, and its host took little. */
+import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { root } from "@coracle/testing";
 import { percent } from "./report.ts";
 
 /** An idle Linux uses a few hundredths of a core. */
@@ -61,8 +64,13 @@ async function whyBusy({ busyCores }: Recorder): Promise<string | undefined> {
   }
 }
 
-/** A run on another major version of Node.js than the `recorded` page's is kept beside that page. */
-export function pageFor(name: string, recorded: string, nodeVersion: string): string {
+/** The major version of the images' Node.js. */
+const IMAGES_NODE = /^ARG NODE_IMAGE=node:(\d+)/m.exec(readFileSync(join(root, "Dockerfile"), "utf8"))?.[1];
+
+/** A run on another major version of Node.js than that of the images is kept beside the benchmark's main page. */
+export function pageFor(name: string, nodeVersion = process.versions.node): string {
   const [major] = nodeVersion.split(".");
-  return (/Node v(\d+)/.exec(recorded)?.[1] ?? major) === major ? name : `${name}-node${major}`;
+  return major === IMAGES_NODE ? name : `${name}-node${major}`;
 }
+
+export const recordedPath = (page: string): string => join(root, "bench/results", `${page}.md`);

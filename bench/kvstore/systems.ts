@@ -63,7 +63,7 @@ export async function startKvrocks(members = 3, more: Settings = {}): Promise<Sy
 export async function startBaseline(members = 3, heapFlag = HEAP_FLAG, surroundings?: Surroundings): Promise<System[]> {
   if (!process.env.BASELINE) return [];
   const other = await import(resolve(process.env.BASELINE, "systems/kvstore/dist/testing/process-group.js"));
-  return [{ ...(await startKvstore("sync", members, other.ProcessGroup, heapFlag, surroundings)), name: "baseline" }];
+  return [{ ...(await startKvstore("sync", members, other.ProcessGroup, [heapFlag], surroundings)), name: "baseline" }];
 }
 
 /** `Group` may be that of another checkout. */
@@ -71,14 +71,14 @@ export async function startKvstore(
   mode: "sync" | "async",
   members = 3,
   Group = ProcessGroup,
-  heapFlag = HEAP_FLAG,
+  nodeFlags: readonly string[] = [HEAP_FLAG],
   surroundings?: Surroundings,
 ): Promise<System & { readonly group: ProcessGroup }> {
   const group = new Group({
     dir: tempDir(),
     leaseMs: 15_000,
     flags: ["--replication-mode", mode],
-    nodeFlags: [heapFlag],
+    nodeFlags,
   });
   defer(() => group[Symbol.asyncDispose]());
   const node = process.execPath;
@@ -101,7 +101,7 @@ export async function startKvstore(
 
 export const startAllIn = async (surroundings?: Surroundings): Promise<System[]> => [
   await startValkey(surroundings),
-  await startKvstore("sync", 3, ProcessGroup, HEAP_FLAG, surroundings),
+  await startKvstore("sync", 3, ProcessGroup, [HEAP_FLAG], surroundings),
   ...(await startBaseline(3, HEAP_FLAG, surroundings)),
 ];
 

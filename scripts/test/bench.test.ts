@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
+import { countsIn, regressions } from "../../bench/counts/compare.ts";
 import { alternate } from "../../bench/harness/measure.ts";
 import { pageFor, recordAll } from "../../bench/harness/record.ts";
 import { spread } from "../../bench/harness/report.ts";
@@ -25,9 +26,8 @@ it("a benchmark figure is the median with its range; after a single round it has
 });
 
 describe("recording results", () => {
-  it("keeps a run on another version of Node.js beside the first", () => {
-    const pages = ["", "Node v26.1.0", "Node v20.20.2"].map((recorded) => pageFor("a", recorded, "26.3.0"));
-    expect(pages).toEqual(["a", "a", "a-node26"]);
+  it("keeps a run on another version of Node.js than the images' beside the main page", () => {
+    expect(["26.3.0", "20.20.2"].map((version) => pageFor("a", version))).toEqual(["a", "a-node20"]);
   });
 
   it.each([
@@ -88,6 +88,33 @@ describe("the README's figures", () => {
     ["version of Node.js", /(?<=Node v)\d+/, "99"],
   ])("are refused if one result is from another %s", (_what, from, to) => {
     expect(() => withChanged("kvstore-large", from, to)).toThrow("would mix commits or machines");
+  });
+});
+
+describe("the comparison of counts", () => {
+  const recorded = countsIn("| workload | commits |\n| --- | ---: |\n| kvstore: SET | 1.0 | 9.0 | 5.0 | 1,200 | 0 |\n");
+
+  it.each([
+    { what: "accepts noise, and lower counts", counts: [1.1, 10.5, 1, 1300, 5], found: [] },
+    { what: "names a second commit", counts: [2, 9, 5, 1200, 0], found: ["2.0 commits, and 1.0 are recorded."] },
+    {
+      what: "names more allocations",
+      counts: [1, 9, 5, 1500, 0],
+      found: ["1,500 KiB allocated, and 1,200 are recorded."],
+    },
+    { what: "ignores those of another Node.js", counts: [1, 9, 5, 1500, 0], hasAllocations: false, found: [] },
+    {
+      what: "fails if a count could not be read",
+      counts: [Number.NaN, 9, 5, 1200, 0],
+      found: ["NaN commits, and 1.0 are recorded."],
+    },
+  ])("$what", ({ counts, hasAllocations = true, found }) => {
+    const measured = new Map([["kvstore: SET", counts]]);
+    expect(regressions(recorded, measured, hasAllocations)).toEqual(found.map((line) => `kvstore: SET: ${line}`));
+  });
+
+  it("fails for a workload that is not recorded", () => {
+    expect(regressions(recorded, new Map([["GET", [0]]]), true)).toEqual(["GET: no counts are recorded."]);
   });
 });
 
