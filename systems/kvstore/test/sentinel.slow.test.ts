@@ -35,7 +35,7 @@ it.runIf(redisCli && program("openssl"))(
       name: "mymaster",
       // It learns of the other members from this one.
       sentinels: [{ host: HOST, port: first.replica.sentinel?.port }],
-      // No `failoverDetector`, with which ioredis can end for good (see sentinel.system.test.ts).
+      // No `failoverDetector`, with which ioredis 5 can end for good (see sentinel.system.test.ts).
       ...{ password: "of the store", sentinelPassword: "of the sentinel" },
       ...{ tls, sentinelTLS: tls, enableTLSForSentinelMode: true, maxRetriesPerRequest: null },
     }).on("error", () => undefined);

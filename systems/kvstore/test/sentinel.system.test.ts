@@ -255,15 +255,15 @@ it("ioredis with failoverDetector leaves a primary that keeps its connections op
   expect(redis.stream.remotePort).toBe(c.server.port);
 });
 
-// This is a fault of ioredis, of which the guide warns.
-it("ioredis with failoverDetector closes if +switch-master arrives while it connects, and connect() recovers it", async () => {
+// ioredis 5.11 ends for good here, of which the guide warns.
+it("ioredis with failoverDetector finds the new primary if +switch-master arrives while it connects", async () => {
   const { b, c, redis, event, switchPrimary } = await startWithDetector();
   const errors: Error[] = [];
   redis.on("error", (error) => errors.push(error)).once("connecting", switchPrimary);
   b.server.retireClients();
-  await event("end");
-  expect(errors).toMatchObject([{ message: "Connection is closed." }]);
-  await redis.connect();
+  await Promise.race([event("ready"), event("end")]);
+  expect(redis.status).toBe("ready");
+  expect(errors).toEqual([]);
   expect(redis.stream.remotePort).toBe(c.server.port);
 });
 

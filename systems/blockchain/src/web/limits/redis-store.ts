@@ -65,6 +65,8 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     host,
     port,
     ...(password !== undefined && { password }),
+    // With RESP3, a proxy may refuse HELLO, and a server's notice of maintenance would lengthen the timeout below.
+    protocol: 2,
     connectTimeout: 2000,
     commandTimeout: timeoutMs,
     enableOfflineQueue: false,
