@@ -1,7 +1,7 @@
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KubeError } from "@coracle/kube";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { findLosses } from "../src/losses/find.ts";
 import { keepCopies } from "../src/losses/keep.ts";
 import { retainVolumes } from "../src/losses/retain.ts";
@@ -52,7 +52,9 @@ it("a restore stops if its copy fails on this machine, and goes on if no member 
   const full =
     'export async function save() { throw new Error("not copied", { cause: Object.assign(new Error(), { code: "ENOSPC" }) }); }';
   await expect(keepData(full)).rejects.toThrow(/Nothing was changed.*--no-backup/);
+  using stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   expect(await keepData(failing("save"))).toEqual([]);
+  expect(stderr.mock.calls).toEqual([["The present data of db could not be backed up: no pod\n"]]);
 });
 
 it("a volume with the last copy stops a user who may not patch it, unless it is retained already", async () => {
