@@ -104,19 +104,16 @@ function linearizableHistory(random: Random, writes: readonly string[], length: 
     const deleted = Number(state !== null);
     if (op !== "get" && (!isUnknown || random.int(2)))
       state = { add: Number(state) + 1, set: `v${n}`, delete: null }[op as "add"];
-    const call = {
+    const at = isLast ? n + 9 : n;
+    const output = op === "delete" ? deleted : state;
+    return {
       client: isLast ? READER : "c",
       member: `p${random.int(3)}`,
       key: "k",
       input: { op, value: `v${n}` } as ServiceInput,
-    };
-    if (isUnknown) return { ...call, calledAt: n - random.int(8), returnedAt: Infinity, output: undefined };
-    const at = isLast ? n + 9 : n;
-    return {
-      ...call,
-      calledAt: at - random.int(3),
-      returnedAt: at + random.int(3),
-      output: op === "delete" ? deleted : state,
+      calledAt: at - random.int(isUnknown ? 8 : 3),
+      returnedAt: isUnknown ? Infinity : at + random.int(3),
+      output: isUnknown ? undefined : output,
     };
   });
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually, freePort, root } from "@coracle/testing";
+import { eventually, freePort, ownProgram } from "@coracle/testing";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { parseRedisArguments } from "../src/node/redis-arguments.ts";
 import { runRedisStandIn } from "../src/node/redis-stand-in.ts";
@@ -50,7 +50,7 @@ it("serves with the password, and keeps data only where Redis would", async () =
   const port = await freePort();
   const run = async (flags: string[], ...lines: string[]): Promise<string> => {
     const argv = ["redis-server", "--port", `${port}`, "--requirepass", "secret", ...flags];
-    const server = spawn(process.execPath, [join(root, "systems/kvstore/bin/kvstore.js"), ...argv], { cwd: dir });
+    const server = spawn(process.execPath, [ownProgram("systems/kvstore/bin/kvstore.js"), ...argv], { cwd: dir });
     onTestFinished(() => void server.kill("SIGKILL"));
     let log = "";
     for (const output of [server.stdout, server.stderr]) output.on("data", (chunk) => (log += chunk));

@@ -1,11 +1,11 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { ownProgram } from "@coracle/testing";
 import { expect, it, onTestFinished } from "vitest";
 
-const PROGRAM = fileURLToPath(new URL("../bin/whitewater.js", import.meta.url));
+const PROGRAM = ownProgram("systems/whitewater/bin/whitewater.js");
 
 it("get --prefix says when the server has left keys out", async () => {
   const answer = { count: 3, more: true, kvs: [{ key: "a", value: "1" }] };
