@@ -24,24 +24,35 @@ const waits = { sequence: { groupOrder: 1 }, maxWorkers: 3 };
 const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 /** One process runs many files in turn, which saves half a second of CPU time for each. */
 const sharesProcess = { isolate: false };
-/** Node.js 20 optimizes functions so early that these tests spend a sixth of their CPU time on compiling. */
-const optimizesLater = { execArgv: process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [] };
+/** Node.js 20 optimizes functions so early that tests spend a quarter of their CPU time on compiling. */
+const OPTIMIZE_LATER = process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [];
+const optimizesLater = { execArgv: OPTIMIZE_LATER };
+/** No core is free for the collector's threads, and less survives in a larger young generation. */
+const collectsLess = { execArgv: [...OPTIMIZE_LATER, "--single-threaded-gc", "--max-semi-space-size=32"] };
+/** Cheaper still, for tests that start no threads, and that a long pause can't disturb. */
+const collectsAtOnce = { execArgv: [...collectsLess.execArgv, "--min-semi-space-size=32", "--no-incremental-marking"] };
+/** Each Node.js program that a test starts would spend time on reading these certificates. */
+const env = { NODE_EXTRA_CA_CERTS: "" };
+/** Temporary files are in memory, where the machine allows it, so that no test waits for fsync. */
+const avoidsDisk = { env: { ...env, PREFERS_MEMORY: "1" } };
 const takesMinutes = { testTimeout: 900_000, hookTimeout: 400_000 };
 /** More seeds take as much longer as they are many, and a timeout would hide that they all passed. */
 const takesAnySeeds = process.env.SIM_SEEDS ? { testTimeout: 0 } : {};
 
 /** A test's kind is in its file name; CONTRIBUTING.md explains them. */
 const kinds = {
-  simulation: { ...computes, ...sharesProcess, ...optimizesLater, ...takesAnySeeds, include: [SIMULATIONS] },
+  simulation: { ...computes, ...sharesProcess, ...collectsAtOnce, ...takesAnySeeds, include: [SIMULATIONS] },
   "quick:unit": {
     ...computes,
     ...sharesProcess,
+    ...collectsAtOnce,
+    ...avoidsDisk,
     include: [`${FOLDERS}/**/*.test.ts`],
     exclude: [END_TO_END, SIMULATIONS, ...["system", "isolated", "smoke", "slow", "long"].map(named)],
   },
   "quick:smoke": { ...waits, ...takesMinutes, include: [named("smoke")] },
-  "quick:system": { ...waits, ...sharesProcess, include: [named("system")] },
-  "quick:isolated": { ...waits, include: [named("isolated")] },
+  "quick:system": { ...waits, ...sharesProcess, ...collectsLess, ...avoidsDisk, include: [named("system")] },
+  "quick:isolated": { ...waits, ...optimizesLater, ...avoidsDisk, include: [named("isolated")] },
   "long:end-to-end": { ...waitsLong, ...takesMinutes, include: [END_TO_END] },
   "long:rest": { ...waitsLong, include: [named("long"), ...onRequest], exclude: [PACKING] },
   // It keeps the machine's extra certificates, which npm may need to reach its registry.
@@ -51,7 +62,7 @@ const kinds = {
 
 export default defineConfig(({ mode }) => ({
   test: {
-    globalSetup: ["announce", "leaks", "crashes"].map((name) => `packages/testing/vitest/${name}.ts`),
+    globalSetup: ["announce", "leaks", "crashes", "precompile"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
     sequence: { sequencer: LongestFirst },
     ...((TEST_RESULTS || QUICK_RUN) && {
@@ -65,9 +76,10 @@ export default defineConfig(({ mode }) => ({
       test: {
         name,
         pool: "forks" as const,
+        // The long tests spend little of their time on imports.
+        ...(mode === "compiled" && !name.startsWith("long:") && { runner: "packages/testing/vitest/runner.mjs" }),
         setupFiles: ["packages/testing/vitest/each-file.ts"],
-        // Each Node.js program that a test starts would spend time on reading these certificates.
-        env: { NODE_EXTRA_CA_CERTS: "" },
+        env,
         // Bounds, not expectations: the machine may be busy, and a poll ends as soon as it is satisfied.
         testTimeout: 60_000,
         hookTimeout: 60_000,

@@ -13,6 +13,12 @@ export const resultsReporter = (file: string): Reporter => ({
   },
 });
 
+/**
+ * An EVM reserves so much memory that V8 collects the whole heap for every second one. So their tests go first in a
+ * shared process, while its heap is small.
+ */
+const CREATES_EVMS = /\/(?:packages\/evm|systems\/mezo|systems\/mojave)\/test\//;
+
 /** A long file that starts last would leave the other workers idle. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -22,8 +28,14 @@ export class LongestFirst extends BaseSequencer {
     const groupOf = ({ project }: TestSpecification): number => project.config.sequence.groupOrder;
     // A process is used again only by the next file of the same project, so those that share one stay together.
     const sharedAs = ({ project }: TestSpecification): string => (project.config.isolate ? "" : project.name);
+    const evmsOf = ({ project, moduleId }: TestSpecification): number =>
+      Number(!project.config.isolate && CREATES_EVMS.test(moduleId));
     return (await super.sort(files)).sort(
-      (a, b) => groupOf(a) - groupOf(b) || sharedAs(a).localeCompare(sharedAs(b)) || secondsOf(b) - secondsOf(a),
+      (a, b) =>
+        groupOf(a) - groupOf(b) ||
+        sharedAs(a).localeCompare(sharedAs(b)) ||
+        secondsOf(b) - secondsOf(a) ||
+        evmsOf(b) - evmsOf(a),
     );
   }
 }

@@ -15,11 +15,19 @@ const MIN_FREE_BYTES = 1 << 30;
 export function setup(): () => Promise<void> {
   const memory = tryOr(() => statfsSync(TMPFS), undefined);
   const teardowns = [createRunDir("TMPDIR", tmpdir())];
-  if (memory && memory.bavail * memory.bsize >= MIN_FREE_BYTES) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
+  const isUsable = memory && memory.bavail * memory.bsize >= MIN_FREE_BYTES && allowsPrograms(TMPFS);
+  if (isUsable) teardowns.push(createRunDir("MEMORY_TMPDIR", TMPFS));
   return async () => {
     for (const teardown of teardowns) await teardown();
   };
 }
+
+/** Some tests write a script and run it. */
+const allowsPrograms = (mountPoint: string): boolean =>
+  !textOf(process.pid, "mounts")
+    .split("\n")
+    .findLast((line) => line.includes(` ${mountPoint} `))
+    ?.includes("noexec");
 
 /** Creates a folder, and names it in the environment variable. The returned function checks and removes it. */
 function createRunDir(variable: string, parent: string): () => Promise<void> {
