@@ -19,8 +19,8 @@ const onRequest = Object.entries({
 
 /** Tests that only compute go first, so that none of them runs beside a test that depends on real time. */
 const computes = { sequence: { groupOrder: 0 } };
-/** The others wait for disks, leases and timeouts so often that two workers leave two cores partly idle. */
-const waits = { sequence: { groupOrder: 1 }, maxWorkers: 3 };
+/** The others wait for disks, leases and timeouts so often that fewer workers leave two cores partly idle. */
+const waits = { sequence: { groupOrder: 1 }, maxWorkers: 4 };
 const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 /** One process runs many files in turn, which saves half a second of CPU time for each. */
 const sharesProcess = { isolate: false };

@@ -1,6 +1,6 @@
 /** Agents under every fault at once. `BACKUP_SEED=n` replays a seed. */
 import { Random } from "@coracle/sim";
-import { seedCount } from "@coracle/testing";
+import { isQuickRun, seedCount } from "@coracle/testing";
 import { expect, test } from "vitest";
 import { restorableRanges } from "../../src/catalogue/coverage.ts";
 import { placeOf } from "../../src/catalogue/lineage.ts";
@@ -199,7 +199,9 @@ function statesAt({ shard, forks }: Life, timeMs: number): string[] {
 }
 
 const { BACKUP_SEED } = process.env;
-const seeds = BACKUP_SEED ? [Number(BACKUP_SEED)] : [...new Set([...FAILED_SEEDS, ...Array(seedCount(15)).keys()])];
+const seeds = BACKUP_SEED
+  ? [Number(BACKUP_SEED)]
+  : [...new Set([...(isQuickRun ? [] : FAILED_SEEDS), ...Array(seedCount(15)).keys()])];
 
 test.each(seeds)("every moment that the catalogue offers restores exactly (BACKUP_SEED=%i)", async (seed) => {
   const simulation = new Simulation(seed);

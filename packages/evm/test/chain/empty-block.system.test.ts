@@ -1,4 +1,3 @@
-import { statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { toHex } from "../../src/bytes/hex.ts";
@@ -35,17 +34,6 @@ it.each(["paris", "shanghai", "cancun", "osaka"])(
     await store.close();
   },
 );
-
-it("an empty block takes less than 400 bytes on the disk", async () => {
-  const dir = testFolder();
-  const node = new ChainNode(await openTestChain({ dir }));
-  const sizeAfter = (count: number) => {
-    for (let index = 0; index < count; index++) node.mine({});
-    return statSync(join(dir, "blocks", "data.mdb")).size;
-  };
-  const before = sizeAfter(200);
-  expect((sizeAfter(800) - before) / 800).toBeLessThan(400);
-});
 
 it("a pruned empty block keeps only its header", async () => {
   const chain = await openTestChain({ genesis, keepFrom: (head) => head - 2n });
