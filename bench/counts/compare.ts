@@ -1,13 +1,16 @@
 /** Compares counts with those of a recorded page. */
 import { fixed } from "../harness/report.ts";
 
-/** A count has risen if it exceeds the recorded one by this share, and by this much. */
+/**
+ * A count has risen if it exceeds the recorded one by this share, and by this much. Those of whitewater's followers vary
+ * most, since timing decides which messages they get together.
+ */
 export const COLUMNS = [
   { name: "commits", digits: 1, share: 0.1, slack: 0.3 },
   { name: "system calls", digits: 1, share: 0.2, slack: 2 },
-  { name: "system calls of a follower", digits: 1, share: 0.2, slack: 2 },
+  { name: "system calls of a follower", digits: 1, share: 0.4, slack: 2 },
   { name: "KiB allocated", digits: 0, share: 0.2, slack: 10 },
-  { name: "KiB allocated by a follower", digits: 0, share: 0.2, slack: 10 },
+  { name: "KiB allocated by a follower", digits: 0, share: 0.4, slack: 10 },
 ] as const;
 
 /** In the order of `COLUMNS`, by the name of the workload. */

@@ -9,58 +9,91 @@ import { root } from "./tables.mjs";
 const START = "<!-- `npm run reference` computes what follows from bench/results (scripts/reference/figures.mjs). -->";
 const END = "<!-- End of the computed part. -->";
 
-/** A page of results names only its commit. This tells readers which release that is close to. */
-const NEXT_RELEASE = { bdc8f4c2e: "0.2.0" };
-
-/** The pages that the table is made of, each with its rows: workload, Coracle's figure, the peer's figure, the peer. */
-const TABLE = {
-  "kvstore-disk": (page) =>
-    ["GET of 3 bytes", "SET of 3 bytes", "HSET", "ZADD", "GET of 16 KiB", "SET of 16 KiB"].map((workload) => [
-      `kvstore: ${workload}`,
-      ...rates(page, workload, "Valkey"),
-      `Valkey ${/Valkey server v=(\d+\.\d+)/.exec(page)[1]}`,
-    ]),
-  "kvstore-large": (page) => [
-    [
-      "kvstore, one member: data of four times its memory, 5 % writes",
-      ...rates(page, "skewed, 5 % writes", "Kvrocks"),
-      `Kvrocks ${/kvrocks version (\d+\.\d+)/.exec(page)[1]}`,
+/**
+ * Each row has its title, the page that it comes from, and a function that makes a cell for each system. `from` gives
+ * the first cell of the page with such a row and column.
+ */
+const TABLES = [
+  {
+    systems: ["kvstore", "Valkey", "Kvrocks"],
+    rows: [
+      ["GET, a second", "kvstore-disk", (from) => rates(from, "GET of 3 bytes")],
+      ["SET, a second", "kvstore-disk", (from) => rates(from, "SET of 3 bytes")],
+      [
+        "SET if Valkey waits for three disks too, from a slower client",
+        "kvstore-disk",
+        (from) => rates(from, "SET on three disks, warm", 2),
+      ],
+      ["SET of 16 KiB, a second", "kvstore-disk", (from) => rates(from, "SET of 16 KiB")],
+      [
+        "writes a second with a tenth of a core, just after the start",
+        "busy-node",
+        (from) => busy(from, "kvstore", "Valkey"),
+      ],
+      ["restore of a million keys: CPU time; duration", "recovery", restore],
+      ["pause of writes if the leader is killed; if its pod is deleted", "up", pauses],
+      ["memory of a member: idle; after the loads", "kvstore-disk", (from) => memory(from, "after the loads", KVSTORE)],
     ],
-  ],
-  "whitewater-perf": (page) => [
-    [
-      "whitewater: CPU time of a write in `etcdctl check perf --load s`",
-      ...["whitewater", "etcd"].map((who) => milliseconds(median(page, new RegExp(`^s, ${who} `), "CPU µs per write"))),
-      "etcd",
-    ],
-  ],
-  "whitewater-calls": (page) => {
-    const { workloads, medianRatio, worst } = summaryOfSweep(page);
-    return [
-      [`whitewater: CPU time of a call, median of ${workloads} workloads`, `${medianRatio} ×`, "1 ×", "etcd"],
-      [`whitewater: CPU time of the worst of them, ${worst.call}`, `${worst.ratio} ×`, "1 ×", "etcd"],
-    ];
   },
-};
+  {
+    systems: ["whitewater", "etcd"],
+    rows: [
+      ["put of 1 KiB, a second: one client", "whitewater", (from) => puts(from, "1 client")],
+      ["100 clients", "whitewater", (from) => puts(from, "100 clients")],
+      ["writes a second with a tenth of a core", "busy-node", (from) => busy(from, ...WHITEWATER)],
+      [
+        "pause of writes if the leader is killed",
+        "whitewater",
+        (from) => WHITEWATER.map((who) => `${figures(from(`${who} \\|`, "median"))} ms`),
+      ],
+      ["memory of a member: idle; after the loads", "whitewater", (from) => memory(from, "after the puts", WHITEWATER)],
+    ],
+  },
+];
+const SWEEP = "kvstore-commands";
+/** The page that is measured on another Node.js too. */
+const BY_NODE = "kvstore-disk";
+const OTHER_NODE = 20;
+
+/** The systems as the pages name them. */
+const KVSTORE = ["kvstore sync", "Valkey", "Kvrocks"];
+const WHITEWATER = ["whitewater", "etcd"];
+
+/** The benchmarks that the figures come from. */
+const PAGES = [...new Set([...TABLES.flatMap(({ rows }) => rows.map(([, name]) => name)), SWEEP])];
 
 /** Replaces the computed part. `read` returns a page of results by its name. */
 export function withFigures(readme, read = (name) => readFileSync(join(root, "bench/results", `${name}.md`), "utf8")) {
   const [start, end] = [readme.indexOf(START), readme.indexOf(END)];
   if (start < 0 || end < start) throw new TypeError(`The README needs the line ${START}, and below it ${END}`);
-  const { commit, machine, node } = commonOrigin(Object.keys(TABLE), read);
-  const release = NEXT_RELEASE[commit] ? `, shortly before release ${NEXT_RELEASE[commit]}` : "";
-  const rows = Object.entries(TABLE).flatMap(([name, rowsOf]) =>
-    rowsOf(read(name)).map(
-      ([workload, ...rest]) => `| [${workload}](bench/results/${name}.md) | ${rest.join(" | ")} |`,
-    ),
-  );
+  const { commit, machine, node } = commonOrigin(PAGES, read);
+  const peers = [
+    `Valkey ${/Valkey server v=(\d+\.\d+)/.exec(read("kvstore-disk"))[1]}`,
+    `Kvrocks ${/kvrocks version (\d+\.\d+)/.exec(read("kvstore-disk"))[1]}`,
+    `etcd ${/etcd Version: (\d+\.\d+)/.exec(read("whitewater"))[1]}`,
+  ];
   const paragraphs = [
     START,
-    `Measured at commit ${commit}${release}, with Node.js ${node}.\nServers and clients shared one machine: ${machine}.`,
-    ["| workload | Coracle | peer | which peer |", "|---|---:|---:|---|", ...rows].join("\n"),
-    sweepParagraph(read("kvstore-commands")),
+    `Measured at commit ${commit} on Node.js ${node}, beside ${peers.join(", ")}.\nAll members and their clients shared one machine: ${machine}.`,
+    ...TABLES.map((each) => tableOf(each, read)),
+    sweepParagraph(reader(read(SWEEP))),
+    nodeParagraph(read),
   ];
   return `${readme.slice(0, start)}${paragraphs.join("\n\n")}\n\n${readme.slice(end)}`;
+}
+
+const linkTo = (name, text) => `[${text}](bench/results/${name}.md)`;
+
+function tableOf({ systems, rows }, read) {
+  const lines = rows.map(([title, name, cellsOf]) => {
+    const cells = cellsOf(reader(read(name)));
+    return [linkTo(name, title), ...systems.map((_, column) => cells[column] ?? "")];
+  });
+  const head = [
+    ["", ...systems],
+    ["---", ...systems.map(() => "---:")],
+  ];
+  return [...head, ...lines].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
 const titleOf = (page) => page.split("\n")[0];
@@ -85,43 +118,65 @@ function commonOrigin(names, read) {
   );
 }
 
-function sweepParagraph(page) {
-  const { workloads, medianRatio, slow, limit, worst } = summaryOfSweep(page);
+function sweepParagraph(from) {
+  const [row, all] = ["what applications send", "all "];
+  const [worstRatio, worstCall] = /^([\d.]+), .*?(`.*`)/.exec(from(row, "worst")).slice(1);
   return [
-    `Many of kvstore's other commands are much further behind. In [a sweep of all commands](bench/results/kvstore-commands.md) (commit ${originOf(page).commit}),`,
-    `the median takes ${medianRatio} times Valkey's CPU time. **${slow} of ${workloads} workloads take more than ${limit} times as much** in at least one measurement, and the worst,`,
-    `${worst.call}, ${worst.ratio} times.`,
+    `In ${linkTo(SWEEP, "a sweep of all commands")}, the median of those that applications send takes ${from(row, "median")} times Valkey's CPU time, and`,
+    `${from(row, "median, cold")} times at its first calls. **${from(row, "above 10 times")} of these ${from(row, "workloads")} workloads take more than 10 times as much** at some size, and the worst, ${worstCall}, ${worstRatio} times.`,
+    `With the commands of tools, it is ${from(all, "above 10 times")} of ${from(all, "workloads")}.`,
   ].join("\n");
 }
 
-/** A sweep's page begins with a summary, and then lists the slow workloads, worst first. */
-function summaryOfSweep(page) {
-  const summary = /^(\d+) workloads, .* median takes ([\d.]+) times .* of (\d+) workloads take more than (\d+) times/m;
-  const [, workloads, medianRatio, slow, limit] = summary.exec(page) ?? [];
-  if (!workloads) throw new TypeError(`"${titleOf(page)}" lacks the summary of a sweep.`);
-  const [label] = cells(page, /^/, "µs for a call");
-  const worst = { call: /`.*`/.exec(label)[0], ratio: median(page, /^/, "ratio") };
-  return { workloads, medianRatio, slow, limit, worst };
+/** As ratios, since the machine's speed differs between the two runs. */
+function nodeParagraph(read) {
+  const ratiosIn = (from) =>
+    ["GET", "SET"].map((command) => {
+      const [ours, peer] = KVSTORE.slice(0, 2).map((who) => from(`${command} of 3 bytes \\| ${who}`, "CPU µs"));
+      return (ours.replace(",", "") / peer).toFixed(1);
+    });
+  const name = `${BY_NODE}-node${OTHER_NODE}`;
+  const [other, ours] = [name, BY_NODE].map((page) => ratiosIn(reader(read(page))).join(" and "));
+  return `${linkTo(name, `On Node.js ${OTHER_NODE}`)}, a GET and a SET take ${other} times Valkey's CPU time, instead of ${ours}.`;
 }
 
-/** The cells of a column in the rows that match, in all tables of the page. Throws if there are none. */
-function cells(page, row, column) {
-  const found = (page.match(/(^\|.*\n)+/gm) ?? []).flatMap((table) => {
-    const [head, , ...lines] = table.trim().split("\n");
-    const cellsOf = (line) => line.split("|").map((cell) => cell.trim());
-    const index = cellsOf(head).indexOf(column);
-    return index < 0 ? [] : lines.filter((line) => row.test(line.slice(2))).map((line) => cellsOf(line)[index]);
-  });
-  if (found.length === 0) throw new TypeError(`"${titleOf(page)}" has no row ${row} with a column "${column}".`);
-  return found;
+/** Returns a function that finds the first cell with a column's name, in a row that begins with a pattern. */
+function reader(page) {
+  const cellsOf = (line) => line.split("|").map((cell) => cell.trim());
+  return (row, column) => {
+    for (const table of page.match(/(^\|.*\n)+/gm) ?? []) {
+      const [head, , ...lines] = table.trim().split("\n");
+      const line = lines.find((each) => new RegExp(`^\\| ${row}`).test(each));
+      const cell = line && cellsOf(line)[cellsOf(head).indexOf(column)];
+      if (cell) return cell;
+    }
+    throw new TypeError(`"${titleOf(page)}" has no row ${row} with a column "${column}".`);
+  };
 }
 
-/** The first number of the first such cell, which is the median where a range follows. */
-const median = (page, row, column) => Number.parseFloat(cells(page, row, column)[0].replaceAll(",", ""));
-
-const rounded = (value, digits) => value.toLocaleString("en", { maximumSignificantDigits: digits });
-const milliseconds = (microseconds) => `${rounded(microseconds / 1000, 2)} ms`;
-const rates = (page, workload, peer) =>
-  ["kvstore sync", peer].map(
-    (who) => `${rounded(median(page, new RegExp(`^${workload}.*\\| ${who} `), "per second"), 3)}/s`,
+/** Rounds each number of a text, such as a median and its range, to two digits: more would be noise. */
+const figures = (text) =>
+  text.replace(/\d[\d,.]*/g, (number) =>
+    Number(number.replaceAll(",", "")).toLocaleString("en", { maximumSignificantDigits: 2 }),
   );
+const medianOf = (cell) => figures(cell.split(" ")[0]);
+
+const rates = (from, workload, systems = KVSTORE.length) =>
+  KVSTORE.slice(0, systems).map((who) => figures(from(`${workload}.*\\| ${who} `, "per second")));
+const puts = (from, clients) =>
+  WHITEWATER.map((who) => figures(from(`put of 1 KiB, ${clients}, ${who}`, "per second")));
+const busy = (from, ...systems) => systems.map((who) => figures(from(`${who}, patient`, "writes a second")));
+const memory = (from, loaded, systems) =>
+  systems.map((who) => `${medianOf(from("idle", who))}; ${medianOf(from(loaded, who))} MiB`);
+
+function restore(from) {
+  const [cpu, duration, ...peers] = ["less idle", "kvstore's seconds", "Valkey", "Kvrocks"].map((column) =>
+    figures(from("restore", column)),
+  );
+  return [`${cpu}; ${duration}`, ...peers].map((seconds) => `${seconds} s`);
+}
+
+function pauses(from) {
+  const medians = ["leader's process killed", "leader's pod deleted:"].map((row) => medianOf(from(row, "measured")));
+  return [`${medians.join("; ")} ms`];
+}

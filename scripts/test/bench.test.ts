@@ -74,12 +74,12 @@ describe("the README's figures", () => {
   });
 
   it("follow the medians of a new result", () => {
-    const changed = withChanged("kvstore-disk", /(?<=HSET \| kvstore sync \| )[^|]+/, "3,004 (2,900–3,500) ");
-    expect(changed).toContain("| [kvstore: HSET](bench/results/kvstore-disk.md) | 3,000/s |");
+    const changed = withChanged("kvstore-disk", /(?<=GET of 3 bytes \| kvstore sync \| )[^|]+/, "3,004 (2,910–3,480) ");
+    expect(changed).toContain("| [GET, a second](bench/results/kvstore-disk.md) | 3,000 (2,900–3,500) |");
   });
 
   it("are refused if a result lacks a row", () => {
-    expect(() => withChanged("kvstore-disk", /HSET/g, "SADD")).toThrow("has no row /^HSET");
+    expect(() => withChanged("kvstore-disk", /GET/g, "SADD")).toThrow("has no row GET");
   });
 
   it.each([
@@ -87,7 +87,7 @@ describe("the README's figures", () => {
     ["machine", /(?<=Machine: )\d+/, "999"],
     ["version of Node.js", /(?<=Node v)\d+/, "99"],
   ])("are refused if one result is from another %s", (_what, from, to) => {
-    expect(() => withChanged("kvstore-large", from, to)).toThrow("would mix commits or machines");
+    expect(() => withChanged("recovery", from, to)).toThrow("would mix commits or machines");
   });
 });
 
