@@ -58,7 +58,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-cutover": { needs: ["valkey-server", "a folder with BullMQ"] },
   "kvstore-scan-pause": { args: ["--keys", "1000000"], needs: ["valkey-server"] },
   "kvstore-migration": { needs: ["kubectl", "valkey-server", "a folder with BullMQ"] },
-  backup: { args: ["--gigabytes", "1"], needs: ["weed", "redis-benchmark"] },
+  backup: { needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
   "whitewater-calls": { needs: ["etcd"] },
   "whitewater-perf": { needs: ["etcd", "etcdctl"] },

@@ -117,33 +117,23 @@ await benchmark(async () => {
   const systems: System[] = [];
   if (options.only !== "etcd") systems.push(await startWhitewater());
   if (options.only !== "whitewater") systems.push(await startEtcd());
-  const memory = [
+  const memoryNow = (when: string): Row =>
     memoryRow(
-      "idle",
+      when,
       systems.map(({ pids }) => pids()),
-    ),
-  ];
+    );
+  const memory = [memoryNow("idle")];
   // Warm up first: V8 compiles code while it runs, and the results should be those of a server that has been running
   // for a while.
   for (const { ports } of systems) await load(ports, 100, seconds, PUT, put);
   const keyRows = await singleKeys(systems);
-  memory.push(
-    memoryRow(
-      "after the puts and gets",
-      systems.map(({ pids }) => pids()),
-    ),
-  );
+  memory.push(memoryNow("after the puts and gets"));
   const wideRows = options.wide ? await wide(systems) : [];
   const kubernetes = await withCleanup(() => throughKubernetes(systems));
   const killRows = await kills(systems);
   const largeRows: Row[] = [];
   if (options.large > 0) for (const system of systems) largeRows.push(...(await large(system, options.large)));
-  memory.push(
-    memoryRow(
-      "at the end",
-      systems.map(({ pids }) => pids()),
-    ),
-  );
+  memory.push(memoryNow("at the end"));
   return [
     `Three members of whitewater and three of etcd (${etcdVersion}, its own defaults but for the quota) on one machine, clients included; every acknowledged write is synced by a majority. CPU: user and system time of all three members together.`,
     `## Requests from many connections\n\nConnections are spread over the members, each has one request under way. ${rounds} rounds of ${seconds} s.`,

@@ -37,17 +37,18 @@ function growthOf(result: Result, side: "ours" | "peer"): number {
   return at("tenfold") / at("usual");
 }
 
+const worstRatioOf = (result: Result): number => ratioOf(worstOf(result));
+const worstFirst = (results: readonly Result[]): Result[] =>
+  results.toSorted((a, b) => worstRatioOf(b) - worstRatioOf(a));
 const slowOf = (results: readonly Result[]): Result[] =>
-  results
-    .filter((result) => ratioOf(worstOf(result)) > MAX_RATIO)
-    .sort((a, b) => ratioOf(worstOf(b)) - ratioOf(worstOf(a)));
+  worstFirst(results).filter((result) => worstRatioOf(result) > MAX_RATIO);
 
 function summaryRow(title: string, results: readonly Result[]): Row {
-  const worst = results.reduce((a, b) => (ratioOf(worstOf(b)) > ratioOf(worstOf(a)) ? b : a));
+  const worst = worstFirst(results)[0] as Result;
   const medianOf = (cells: readonly Cell[]): string => figure(median(cells.map((cell) => ratioOf(cell))));
   const [warm, cold] = [results.flatMap(({ cells }) => cells), results.flatMap(({ cold }) => cold ?? [])];
   const counts = [results.length, slowOf(results).length];
-  return [title, ...counts, medianOf(warm), medianOf(cold), `${figure(ratioOf(worstOf(worst)))}, ${labelOf(worst)}`];
+  return [title, ...counts, medianOf(warm), medianOf(cold), `${figure(worstRatioOf(worst))}, ${labelOf(worst)}`];
 }
 
 function summaryTable(peer: string, results: readonly Result[]): string {
