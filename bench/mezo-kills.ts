@@ -19,9 +19,10 @@ import type { Genesis } from "../systems/mezo/dist/genesis/types.js";
 import { consensusKeyBech32, operatorBech32 } from "../systems/mezo/dist/keys/bech32.js";
 import { keyFromSeed } from "../systems/mezo/dist/keys/node-keys.js";
 import { openNode } from "../systems/mezo/dist/node/open.js";
-import { defer, tempDir, withCleanup } from "./harness/cleanup.ts";
+import { defer, tempDir } from "./harness/cleanup.ts";
 import { parseOptions } from "./harness/options.ts";
 import { forkProcess, stopProcess } from "./harness/processes.ts";
+import { benchmark, fixed, table } from "./harness/report.ts";
 
 const SIZE = 5;
 const STALL_TIMEOUT_MS = 300_000;
@@ -189,7 +190,7 @@ function problemsOf(chains: readonly Chain[], payments: number, twice: number): 
   ];
 }
 
-async function main(): Promise<void> {
+async function main(): Promise<string[]> {
   const { kills, seed } = parseOptions({ kills: 100, seed: 1 });
   const random = new Random(seed);
   const ports = await freePorts(SIZE);
@@ -233,13 +234,17 @@ async function main(): Promise<void> {
   const chains = await soak.chains();
   const heard = [...monitor.heard.values()].reduce((sum, own) => sum + own, 0);
   const problems = problemsOf(chains, soak.nonce, monitor.contradictions.length);
-  process.stdout.write(
-    `${done} kills in ${Math.round((performance.now() - begun) / 1000)} s: ${soak.height} blocks, ${soak.nonce} payments, ${heard} signatures heard, ` +
-      `longest pause ${(soak.longestPauseMs / 1000).toFixed(1)} s\n${problems.join("\n") || "no fork, no double signature, each payment there once"}\n`,
-  );
   process.exitCode = problems.length > 0 ? 1 : 0;
+  const counts = [done, (performance.now() - begun) / 1000, soak.height, soak.nonce, heard].map((n) => fixed(n));
+  return [
+    table(
+      ["kills", "seconds", "blocks", "payments", "signatures heard", "longest pause, s"],
+      [[...counts, fixed(soak.longestPauseMs / 1000, 1)]],
+    ),
+    problems.length > 0 ? `FAILED: ${problems.join("; ")}.` : "No fork, no double signature, each payment there once.",
+  ];
 }
 
 const [flag, index, dir, ...ports] = process.argv.slice(2);
 if (flag === "--serve") await serve(Number(index), dir as string, ports.map(Number));
-else await withCleanup(main);
+else await benchmark(main);

@@ -1,13 +1,15 @@
 /** Starts mojave's sequencers in the pods of a separate cluster, and gives coins to some accounts. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { root } from "@coracle/testing";
+import { poll, root } from "@coracle/testing";
 import { type DevelopmentAccount, randomAccounts, toHex } from "../../packages/evm/dist/index.js";
+import { tempDir } from "../harness/cleanup.ts";
 import { type BenchCluster, podProcesses, startBenchCluster } from "./cluster.ts";
 import { sendAll, signTransfer } from "./transfers.js";
 
 export const CHAIN_ID = 1729n;
 const COIN = 10n ** 18n;
+const START_TIMEOUT_MS = 180_000;
 
 /** A server to measure, on which the payers have coins, and its processes. */
 export interface Target {
@@ -15,18 +17,22 @@ export interface Target {
   readonly pids: readonly number[];
 }
 
-/** Resolves with the leader's name once there are `count` sequencers, all in sync. */
-async function waitForLeader(kubectl: BenchCluster["kubectl"], count: number): Promise<string> {
+/** The leader's name if there are `count` sequencers, all in sync; otherwise empty. */
+async function leaderOf(kubectl: BenchCluster["kubectl"], count: number): Promise<string> {
   const holder = ["--ignore-not-found", "-o", "jsonpath={.spec.holderIdentity}"];
-  for (;;) {
-    const pods = (await kubectl("get", "pods", "-l", "app=mojave-sequencer", "-o", "name")).split("\n").filter(Boolean);
-    const leader = await kubectl("get", "lease", "sequencer-leader", ...holder);
-    if (leader && pods.length === count) {
-      const members = JSON.parse(await kubectl("exec", leader, "--", "mojave-sequencer", "members", "--json"));
-      if (members.filter(({ isInSync }: { isInSync: boolean }) => isInSync).length === count) return leader;
-    }
-    await sleep(500);
-  }
+  const leader = await kubectl("get", "lease", "sequencer-leader", ...holder);
+  if (!leader) return "";
+  const members = JSON.parse(await kubectl("exec", leader, "--", "mojave-sequencer", "members", "--json"));
+  return members.filter(({ isInSync }: { isInSync: boolean }) => isInSync).length === count ? leader : "";
+}
+
+const manifestPath = (name: string): string => join(root, `systems/mojave/k8s/${name}.yaml`);
+
+/** Scaling down afterwards would leave a PVC behind, and a new rollup waits to hear what that holds. */
+function statefulSetOf(count: number): string {
+  const file = join(tempDir(), "sequencers.yaml");
+  writeFileSync(file, readFileSync(manifestPath("deploy.sequencer"), "utf8").replace(/(?<=replicas: )\d+/, `${count}`));
+  return file;
 }
 
 export async function startRollup(
@@ -35,10 +41,9 @@ export async function startRollup(
 ): Promise<Target & { readonly cluster: BenchCluster }> {
   const cluster = await startBenchCluster({});
   const kubectl = (...args: string[]) => cluster.kubectl("-n", "1sixtech", ...args);
-  for (const file of ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer", "deploy.sequencer"])
-    await kubectl("apply", "-f", join(root, `systems/mojave/k8s/${file}.yaml`));
-  await kubectl("scale", "statefulset/mojave-sequencer-deployment", `--replicas=${count}`);
-  const leader = await waitForLeader(kubectl, count);
+  const manifests = ["namespace", "secret.sequencer", "rbac.sequencer", "service.sequencer"].map(manifestPath);
+  for (const file of [...manifests, statefulSetOf(count)]) await kubectl("apply", "-f", file);
+  const leader = await poll(() => leaderOf(kubectl, count), Boolean, START_TIMEOUT_MS);
   // Each `pay` waits for a block, so one account is paid, and passes the coins on.
   const bank = randomAccounts(1)[0] as DevelopmentAccount;
   await kubectl("exec", leader, "--", "mojave-sequencer", "pay", toHex(bank.address), String(5 * payers.length + 1));
