@@ -104,7 +104,8 @@ async function timeFailover(inject: Fault, host: string): Promise<number> {
   await sleep(1000);
   const before = await leader();
   await inject(before);
-  for (let attempt = 0; attempt < 300 && (await leader()) === before; attempt++) await sleep(100);
+  // A pod that is deleted by force loses its label at once, but may still answer for a moment.
+  for (let attempt = 0; attempt < 300 && [before, ""].includes(await leader()); attempt++) await sleep(100);
   const until = writer.acknowledged + 100;
   while (writer.acknowledged < until) await sleep(20);
   writer.stop();
