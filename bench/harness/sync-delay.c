@@ -66,6 +66,11 @@ ssize_t pwrite64(int fd, const void *bytes, size_t length, off64_t offset) {
   return syscall(SYS_pwrite64, fd, bytes, length, offset);
 }
 
+// Which of the two names is called depends on how libuv was built.
+ssize_t pwrite(int fd, const void *bytes, size_t length, off_t offset) {
+  return pwrite64(fd, bytes, length, offset);
+}
+
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset) {
   delay_if_durable(fd);
   return syscall(SYS_pwritev, fd, parts, count, offset, 0);
