@@ -1,9 +1,8 @@
 /**
- * Renews the files of bench/results, and the README's figures from them. Nothing else writes those files, but for
- * drill.md and shrink.md. Run: npm run bench -- all [name …]
+ * Renews the files of bench/results, and the README's figures from them. Run: npm run bench -- all [name …]
  */
 import { spawnSync } from "node:child_process";
-import { copyFileSync } from "node:fs";
+import { copyFileSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { findProgram } from "./harness/processes.ts";
@@ -31,6 +30,8 @@ const PROGRAMS = {
 interface Benchmark {
   readonly args?: readonly string[];
   readonly needs?: readonly (keyof typeof PROGRAMS)[];
+  /** It fails if the peer does better. That page is kept too, or only the good runs would be on record. */
+  readonly mayLose?: boolean;
 }
 
 const RECORDED: Readonly<Record<string, Benchmark>> = {
@@ -61,7 +62,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   backup: { needs: ["weed", "redis-benchmark"] },
   whitewater: { args: ["--wide", "--large", "200000"], needs: ["etcd", "etcdctl", "kube-apiserver"] },
   "whitewater-calls": { needs: ["etcd"] },
-  "whitewater-perf": { needs: ["etcd", "etcdctl"] },
+  "whitewater-perf": { needs: ["etcd", "etcdctl"], mayLose: true },
   "whitewater-promote": {},
   "whitewater-restore": {},
   "slow-members": {},
@@ -84,7 +85,15 @@ function refuse(reason: string): never {
 const runNode = (file: string, args: readonly string[] = []): boolean =>
   spawnSync(process.execPath, [join(root, file), ...args], { stdio: "inherit" }).status === 0;
 
-const save = (name: string): void => copyFileSync(join(OUT, `${name}.md`), recordedPath(pageFor(name)));
+const outPath = (name: string): string => join(OUT, `${name}.md`);
+
+function run(name: string): boolean {
+  const { args, mayLose = false } = RECORDED[name] ?? {};
+  rmSync(outPath(name), { force: true });
+  return (runNode(`bench/${name}.js`, args) || mayLose) && existsSync(outPath(name));
+}
+
+const save = (name: string): void => copyFileSync(outPath(name), recordedPath(pageFor(name)));
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(RECORDED);
 const unknown = names.find((name) => !Object.hasOwn(RECORDED, name));
@@ -96,12 +105,7 @@ const missing = names.flatMap((name) =>
 );
 if (missing.length > 0) refuse(`${missing.join("\n")}\nInstall what is missing, or name only the other benchmarks.`);
 
-const problems = await recordAll(names, {
-  busyCores: sampleBusyCores,
-  trackSteal,
-  run: (name) => runNode(`bench/${name}.js`, RECORDED[name]?.args),
-  save,
-});
+const problems = await recordAll(names, { busyCores: sampleBusyCores, trackSteal, run, save });
 if (problems.size < names.length && !runNode("scripts/reference.mjs")) process.exitCode = 1;
 for (const [name, problem] of problems) console.error(`${name} was not recorded: ${problem}.`);
 if (problems.size > 0) {

@@ -1,6 +1,7 @@
 /**
- * Runs all benchmarks of blockchain and prints them on one page, in about six minutes: npm run bench -- blockchain
- * [part …]
+ * Runs all benchmarks of blockchain and prints them on one page, in a quarter of an hour:
+ *
+ *     npm run bench -- blockchain [part …]
  *
  * Each part runs in a process of its own, so that memory and compiled code of one part do not affect another. If
  * possible, a part also measures its theoretical limit and a peer in the same rounds. The results are ratios, because
