@@ -13,6 +13,7 @@ import { runClients } from "./busy-node/clients.ts";
 import { type Contender, etcd, kvstore, kvstoreBehindService, valkey, whitewater } from "./busy-node/contenders.ts";
 import { mojave } from "./busy-node/mojave.ts";
 import { defer, withCleanup } from "./harness/cleanup.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, threadCpuMicros } from "./harness/processes.ts";
 import { benchmark, fixed, percent, type Row, table } from "./harness/report.ts";
@@ -86,7 +87,7 @@ async function runPhase(name: string, contender: Contender, cores: number, phase
 
 await benchmark(async () => {
   const rows: Row[] = [];
-  const chosen = Object.entries(CONTENDERS).filter(([name]) => new RegExp(options.only).test(name));
+  const chosen = Object.entries(CONTENDERS).filter(([name]) => isChosen(name, options.only));
   for (const cores of options.cores)
     for (const [name, start] of chosen)
       await withCleanup(async () => {

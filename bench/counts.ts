@@ -1,6 +1,6 @@
 /**
  * Counts the commits, system calls and allocations of both stores' common operations, and fails if one has risen above
- * the recorded result. A busy machine hardly moves them.
+ * the recorded result. A busy machine adds heartbeats, so a workload that seems to have risen gets more rounds.
  *
  *     npm run bench -- counts [--rounds 3] [--warm-up 5] [--without-comparison]
  */
@@ -15,6 +15,19 @@ import { pageFor, recordedPath } from "./harness/record.ts";
 import { benchmark, fixed, table } from "./harness/report.ts";
 
 const options = parseOptions({ rounds: 3, "warm-up": 5, "without-comparison": false });
+const MAX_ROUNDS = 15;
+
+/** What V8 allocates depends on its version, so allocations are compared only with a page of the same Node.js. */
+const hasAllocations = existsSync(recordedPath(pageFor("counts")));
+const page = hasAllocations ? pageFor("counts") : "counts";
+const risenIn = (counts: Counts): string[] =>
+  options["without-comparison"]
+    ? []
+    : regressions(countsIn(readFileSync(recordedPath(page), "utf8")), counts, hasAllocations);
+
+/** Heartbeats and work in the background only ever add. */
+const lowestOf = (rounds: readonly number[][]): number[] =>
+  COLUMNS.map((_, column) => Math.min(...rounds.map((round) => round[column]!)));
 
 async function countRound({ pids, commits }: Store, run: Store["workloads"][string]): Promise<number[]> {
   const usage = async () => {
@@ -37,27 +50,23 @@ async function countAll(): Promise<Counts> {
         console.error(name);
         const plan = { rounds: options.rounds, warmUp: options["warm-up"] };
         const [rounds] = await alternate([run], plan, (each) => countRound(store, each));
-        // Heartbeats and work in the background only ever add.
-        counts.set(
-          name,
-          COLUMNS.map((_, column) => Math.min(...rounds.map((round) => round[column]!))),
-        );
+        while (rounds.length < MAX_ROUNDS && risenIn(new Map([[name, lowestOf(rounds)]])).length > 0)
+          rounds.push(await countRound(store, run));
+        counts.set(name, lowestOf(rounds));
       }
     });
   return counts;
 }
 
-/** What V8 allocates depends on its version, so allocations are compared only with a page of the same Node.js. */
 function compare(counts: Counts): string[] {
-  const hasAllocations = existsSync(recordedPath(pageFor("counts")));
-  const page = hasAllocations ? pageFor("counts") : "counts";
-  const found = regressions(countsIn(readFileSync(recordedPath(page), "utf8")), counts, hasAllocations);
+  const found = risenIn(counts);
   if (found.length > 0) process.exitCode = 1;
   return [
     `## Compared with results/${page}.md`,
     ...(hasAllocations ? [] : ["Allocations were not compared: none are recorded for this version of Node.js."]),
     ...(found.length > 0
       ? [
+          `For ${OPERATIONS} operations, in the lowest of ${Math.max(MAX_ROUNDS, options.rounds)} rounds:`,
           found.map((line) => `- ${line}`).join("\n"),
           "If that is meant, record the new counts: `npm run bench -- all counts`.",
         ]

@@ -9,6 +9,7 @@ import { callData, creation } from "./evm/contract.ts";
 import { mine, type Payload, receiptOf, senders, sign } from "./evm/load.ts";
 import { MISSING_ANVIL, type Request, type Server, startAnvil, startOurs } from "./evm/server.ts";
 import { alternate, inParallel, pluck, ratios, timed } from "./harness/measure.ts";
+import { isChosen } from "./harness/only.ts";
 import { findProgram } from "./harness/processes.ts";
 import { benchmark, type Row, spread, table } from "./harness/report.ts";
 
@@ -129,7 +130,7 @@ await benchmark(async () => {
   const token = await deploy(servers);
   const rows: Row[] = [];
   for (const work of allWork(token))
-    if (work.name.includes(only)) rows.push(await measure(work, servers, Number(rounds)));
+    if (isChosen(work.name, only)) rows.push(await measure(work, servers, Number(rounds)));
   return [
     "For each second of CPU time of the node's process, its JSON-RPC included. Transactions come in requests of 100.",
     ...(anvil ? [] : [MISSING_ANVIL]),

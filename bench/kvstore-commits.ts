@@ -9,6 +9,7 @@ import { strict as assert } from "node:assert";
 import { Client } from "../systems/kvstore/dist/client/client.js";
 import { defer, withCleanup } from "./harness/cleanup.ts";
 import { alternate, inParallel, median, pluck, ratios, throughput } from "./harness/measure.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
@@ -77,7 +78,7 @@ async function sectionOf(syncMs: number, linkMs: number): Promise<string[]> {
   const systems = await startAllIn(withDelays(syncMs, linkMs));
   for (const { port } of systems) await callRedis(port, ...SET_UP);
   const rows: Row[] = [];
-  for (const job of JOBS.filter(({ name }) => new RegExp(options.only).test(name)))
+  for (const job of JOBS.filter(({ name }) => isChosen(name, options.only)))
     rows.push(...(await rowsOf(systems, job, syncMs + 2 * linkMs)));
   return [
     `## ${syncMs} ms for a sync, ${linkMs} ms between members`,

@@ -9,6 +9,7 @@
  */
 import { pluck } from "./harness/measure.ts";
 import { MEMORY_NOTE, memoryRow } from "./harness/memory.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, fixed, type Row, table } from "./harness/report.ts";
 import { COSTS_NOTE, compare, comparisonTable } from "./kvstore/compare.ts";
@@ -58,7 +59,7 @@ const waitedWrites = (when: string): Workload => ({
 });
 
 const measure = async (systems: readonly System[], work: Workload, count: number, warmUp: number): Promise<Row[]> =>
-  new RegExp(only).test(work.name) ? compare(systems, work, { rounds: count, warmUp }) : [];
+  isChosen(work.name, only) ? compare(systems, work, { rounds: count, warmUp }) : [];
 
 await benchmark(async () => {
   const ours = [await startKvstore("sync"), ...(await startBaseline())];

@@ -7,6 +7,7 @@
  * `BASELINE=FOLDER` adds the kvstore of another checkout.
  */
 import { withMemoryLimit } from "./harness/cgroup.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, fixed } from "./harness/report.ts";
 import { COSTS_NOTE, compare, comparisonTable } from "./kvstore/compare.ts";
@@ -27,7 +28,7 @@ await benchmark(async () => {
     ...(await withMemoryLimit(limitBytes, () => startBaseline(1, heapFlagFor(limit)))),
   ];
   const rows = await compare(systems, loading(keys), { rounds: 1, warmUp: 0 });
-  for (const work of mixes(keys, seconds).filter(({ name }) => new RegExp(only).test(name)))
+  for (const work of mixes(keys, seconds).filter(({ name }) => isChosen(name, only)))
     rows.push(...(await compare(systems, work, { rounds })));
   return [
     `One member each, in a cgroup of ${limit} MiB, which includes the page cache. ${fixed(keys)} keys of ${fixed(VALUE_BYTES)} random bytes. 50 clients with one GET or SET under way each, for ${seconds} s in a round. Skewed keys follow Zipf's law. Every reply is checked.`,

@@ -14,6 +14,7 @@ import { eventually } from "@coracle/testing";
 import { Client } from "../systems/kvstore/dist/index.js";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, timed } from "./harness/measure.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, diskBytes } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, table } from "./harness/report.ts";
@@ -107,6 +108,6 @@ async function bulk(): Promise<string[]> {
 }
 
 await benchmark(async () => [
-  ...(only === "bulk" ? [] : await withCleanup(light)),
-  ...(only === "light" ? [] : await withCleanup(bulk)),
+  ...(isChosen("light", only) ? await withCleanup(light) : []),
+  ...(isChosen("bulk", only) ? await withCleanup(bulk) : []),
 ]);

@@ -14,6 +14,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { withCleanup } from "./harness/cleanup.ts";
 import { alternate, median, pluck, ratios } from "./harness/measure.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, memoryBytes, threadCpuMicros } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
@@ -86,7 +87,7 @@ async function comparison(): Promise<string[]> {
   const memory = [memoryLine("Idle", pair)];
   const rows: Row[] = [];
   for (const [when, workloads] of STAGES) {
-    for (const each of workloads.filter(({ name }) => new RegExp(options.only).test(name)))
+    for (const each of workloads.filter(({ name }) => isChosen(name, options.only)))
       rows.push(...(await measure([...compared, ...others.filter(({ name }) => each.also?.includes(name))], each)));
     memory.push(memoryLine(when, pair));
   }

@@ -12,6 +12,7 @@ import { Client } from "../systems/kvstore/dist/client/client.js";
 import { readStatus } from "../systems/kvstore/dist/client/status.js";
 import { defer, withCleanup } from "./harness/cleanup.ts";
 import { inParallel, throughput } from "./harness/measure.ts";
+import { isChosen } from "./harness/only.ts";
 import { parseOptions } from "./harness/options.ts";
 import { benchmark, fixed, type Row, table } from "./harness/report.ts";
 import { startBenchCluster } from "./parts/cluster.ts";
@@ -154,7 +155,7 @@ async function measure([name, role, cause]: (typeof CASES)[number]): Promise<Row
 
 await benchmark(async () => {
   const rows: Row[] = [];
-  for (const each of CASES) if (each.join(" ").includes(only)) rows.push(await withCleanup(() => measure(each)));
+  for (const each of CASES) if (isChosen(each.join(" "), only)) rows.push(await withCleanup(() => measure(each)));
   return [
     `${clients} client(s) at the leader, values of 1 KiB. All syncs take ${base} ms longer; the slow disk or link adds ${delay} ms.`,
     table(["what is slow", "usual p99, ms", "out after, s", "p99 from then on, ms", "back after, s"], rows),

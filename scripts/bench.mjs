@@ -23,5 +23,7 @@ execFileSync(
     stdio: "inherit",
   },
 );
+// The benchmark gets Ctrl-C too. Wait until it has cleaned up.
+process.on("SIGINT", () => {});
 const { status } = spawnSync(process.execPath, [join(root, "bench", `${name}.js`), ...options], { stdio: "inherit" });
 process.exit(status ?? 1);

@@ -1,9 +1,15 @@
-/** Ends what a benchmark has started, also when it fails. Scopes may be nested, but may not run side by side. */
+/**
+ * Ends what a benchmark has started, also when it fails or is interrupted. Scopes may be nested, but may not run side by
+ * side.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 
 const cleanups: (() => unknown)[] = [];
+/** An interrupt waits for the cleanups under way, so that their order holds. */
+let cleaning = Promise.resolve();
+let isInterrupted = false;
 
 /** Runs `cleanup` at the end of the innermost `withCleanup`, before those that were deferred earlier. */
 export function defer(cleanup: () => unknown): void {
@@ -15,8 +21,29 @@ export async function withCleanup<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } finally {
-    for (const cleanup of cleanups.splice(outer).reverse()) await Promise.resolve().then(cleanup).catch(console.error);
+    await cleanUpTo(outer);
+    // The work must not go on, nor be reported: the process ends once all scopes are cleaned up.
+    if (isInterrupted) await new Promise(() => {});
   }
+}
+
+function cleanUpTo(remaining: number): Promise<void> {
+  cleaning = cleaning.then(async () => {
+    while (cleanups.length > remaining) await Promise.resolve().then(cleanups.pop()).catch(console.error);
+  });
+  return cleaning;
+}
+
+/** Ctrl-C ends all scopes and then the process, unless the benchmark has a handler of its own. */
+export function cleanUpOnInterrupt(): void {
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
+    process.prependListener(signal, () => {
+      if (isInterrupted || process.listenerCount(signal) > 1) return;
+      isInterrupted = true;
+      // The work under way fails as its servers end.
+      process.on("uncaughtException", () => {});
+      void cleanUpTo(0).then(() => process.exit(128 + constants.signals[signal]));
+    });
 }
 
 /** A new folder, which is removed at the end of the scope. */

@@ -4,8 +4,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg, totalmem } from "node:os";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { withCleanup } from "./cleanup.ts";
+import { cleanUpOnInterrupt, withCleanup } from "./cleanup.ts";
 import { median } from "./measure.ts";
+import { problemOfChoice } from "./only.ts";
 import { trackSteal } from "./steal.ts";
 
 /** Git ignores this folder, so that a trial does not replace a recorded result. */
@@ -37,9 +38,10 @@ export const mib = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} Mi
  */
 export async function benchmark(run: () => Promise<readonly string[]>, suffix = ""): Promise<never> {
   const name = basename(process.argv[1] ?? "", ".js");
-  const args = process.argv.slice(2).map((word) => (/^\S+$/.test(word) ? word : `'${word}'`));
+  const args = process.argv.slice(2).map((word) => (/^[\w,./:=-]+$/.test(word) ? word : `'${word}'`));
   const loadBefore = loadavg()[0]?.toFixed(1);
   const stolenShare = trackSteal();
+  cleanUpOnInterrupt();
   const paragraphs = await withCleanup(run);
   const stolen = stolenShare();
   const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], { encoding: "utf8" }).trim();
@@ -56,5 +58,7 @@ ${paragraphs.join("\n\n")}
   process.stdout.write(page);
   mkdirSync(OUT, { recursive: true });
   writeFileSync(`${OUT}${name}${suffix}.md`, page);
-  process.exit();
+  const problem = problemOfChoice();
+  if (problem) console.error(`\n${problem}`);
+  process.exit(problem ? 2 : process.exitCode);
 }

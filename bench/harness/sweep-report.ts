@@ -120,7 +120,7 @@ export function sweepReport(
       growing.map(growthRow),
     ),
     "## All workloads",
-    `Microseconds of all threads for one call, and the ratio to ${peer}: cold, and at each size when idle; after writes.`,
+    `Microseconds of all threads for one call, and the ratio to ${peer}. "Cold" is at the smallest size. The other columns are warm, and of two figures the first is when idle, the second just after writes.`,
     ...suites.flatMap((suite) => suiteTable(suite, results)),
   ];
 }

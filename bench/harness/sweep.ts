@@ -5,6 +5,7 @@
  */
 import { type Cost, costOf } from "./cpu-clock.ts";
 import { alternate, pluck } from "./measure.ts";
+import { isChosen } from "./only.ts";
 
 export const SIZES = ["small", "usual", "tenfold"] as const;
 export type Size = (typeof SIZES)[number];
@@ -106,7 +107,7 @@ export const ratioOf = ({ ours, peer }: Cell, threads: keyof Cost = "allThreads"
   ours[threads] / peer[threads];
 
 export const selected = <W extends { readonly name: string }>(suite: string, all: readonly W[], only: string): W[] =>
-  all.filter(({ name }) => new RegExp(only).test(`${suite}: ${name}`));
+  all.filter(({ name }) => isChosen(`${suite}: ${name}`, only));
 
 export async function sweep<S extends Server, R>(
   servers: readonly [ours: S, peer: S],

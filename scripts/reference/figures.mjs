@@ -19,6 +19,7 @@ const TABLES = [
     rows: [
       ["GET, a second", "kvstore-disk", (from) => rates(from, "GET of 3 bytes")],
       ["SET, a second", "kvstore-disk", (from) => rates(from, "SET of 3 bytes")],
+      ["GET; SET through a Service of the embedded cluster", "up", (from) => throughService(from)],
       [
         "SET if Valkey waits for three disks too, from a slower client",
         "kvstore-disk",
@@ -30,9 +31,9 @@ const TABLES = [
         "busy-node",
         (from) => busy(from, "kvstore", "Valkey"),
       ],
-      ["restore of a million keys: CPU time; duration", "recovery", restore],
+      ["restore of a million keys, in CPU time", "recovery", restore],
       ["pause of writes if the leader is killed; if its pod is deleted", "up", pauses],
-      ["memory of a member: idle; after the loads", "kvstore-disk", (from) => memory(from, "after the loads", KVSTORE)],
+      ["memory of a member: idle; after the loads", "kvstore-disk", (from) => memory(from, KVSTORE, "after the loads")],
     ],
   },
   {
@@ -46,7 +47,11 @@ const TABLES = [
         "whitewater",
         (from) => WHITEWATER.map((who) => `${figures(from(`${who} \\|`, "median"))} ms`),
       ],
-      ["memory of a member: idle; after the loads", "whitewater", (from) => memory(from, "after the puts", WHITEWATER)],
+      [
+        "memory of a member: idle; after the puts; after all loads",
+        "whitewater",
+        (from) => memory(from, WHITEWATER, "after the puts", "at the end"),
+      ],
     ],
   },
 ];
@@ -122,9 +127,9 @@ function sweepParagraph(from) {
   const [row, all] = ["what applications send", "all "];
   const [worstRatio, worstCall] = /^([\d.]+), .*?(`.*`)/.exec(from(row, "worst")).slice(1);
   return [
-    `In ${linkTo(SWEEP, "a sweep of all commands")}, the median of those that applications send takes ${from(row, "median")} times Valkey's CPU time, and`,
+    `In ${linkTo(SWEEP, "a sweep of all commands")} (one server each, pipelined), the median of those that applications send takes ${from(row, "median")} times Valkey's CPU time, and`,
     `${from(row, "median, cold")} times at its first calls. **${from(row, "above 10 times")} of these ${from(row, "workloads")} workloads take more than 10 times as much** at some size, and the worst, ${worstCall}, ${worstRatio} times.`,
-    `With the commands of tools, it is ${from(all, "above 10 times")} of ${from(all, "workloads")}.`,
+    `With the commands of tools, such as KEYS, COPY and INFO, it is ${from(all, "above 10 times")} of ${from(all, "workloads")}.`,
   ].join("\n");
 }
 
@@ -166,14 +171,17 @@ const rates = (from, workload, systems = KVSTORE.length) =>
 const puts = (from, clients) =>
   WHITEWATER.map((who) => figures(from(`put of 1 KiB, ${clients}, ${who}`, "per second")));
 const busy = (from, ...systems) => systems.map((who) => figures(from(`${who}, patient`, "writes a second")));
-const memory = (from, loaded, systems) =>
-  systems.map((who) => `${medianOf(from("idle", who))}; ${medianOf(from(loaded, who))} MiB`);
+const memory = (from, systems, ...loads) =>
+  systems.map((who) => `${["idle", ...loads].map((row) => medianOf(from(row, who))).join("; ")} MiB`);
+const throughService = (from) => [
+  ["GET", "SET"].map((command) => medianOf(from(`${command}, 50 clients \\|`, "through the Service"))).join("; "),
+];
 
 function restore(from) {
   const [cpu, duration, ...peers] = ["less idle", "kvstore's seconds", "Valkey", "Kvrocks"].map((column) =>
     figures(from("restore", column)),
   );
-  return [`${cpu}; ${duration}`, ...peers].map((seconds) => `${seconds} s`);
+  return [`${cpu} s (${duration} s by the clock)`, ...peers.map((seconds) => `${seconds} s`)];
 }
 
 function pauses(from) {
