@@ -9,7 +9,7 @@
  */
 
 import { findPeer, MISSING_PEER } from "./blockchain/peer.ts";
-import { withCleanup } from "./harness/cleanup.ts";
+import { cleanUpOnInterrupt, withCleanup } from "./harness/cleanup.ts";
 import { forkProcess, nextMessage } from "./harness/processes.ts";
 import { benchmark } from "./harness/report.ts";
 
@@ -50,6 +50,7 @@ const part = process.env.BENCH_PART;
 if (part === undefined) await benchmark(main);
 else {
   process.on("disconnect", () => process.exit());
+  cleanUpOnInterrupt();
   const { run } = await import(`./blockchain/${part}.js`);
   process.send?.(await withCleanup(run));
 }

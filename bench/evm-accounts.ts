@@ -18,7 +18,7 @@ import {
   signTransaction,
   toWord,
 } from "../packages/evm/dist/index.js";
-import { defer, tempDir } from "./harness/cleanup.ts";
+import { defer, handleSignals, tempDir } from "./harness/cleanup.ts";
 import { median, ownCpuSeconds } from "./harness/measure.ts";
 import { benchmark, mib, type Row, spread, table } from "./harness/report.ts";
 
@@ -49,7 +49,7 @@ const INDEX_MASK = 0xffffffn;
  * Gives one wei to each account from `from` (inclusive) to `to` (exclusive). It goes in the trie's order, so that each
  * part of the trie is written only once.
  */
-function addAccounts(chain: Chain, from: number, to: number): void {
+async function addAccounts(chain: Chain, from: number, to: number): Promise<void> {
   const account = { nonce: 0n, balance: 1n, codeHash: EMPTY_CODE_HASH };
   const order = inTrieOrder(from, to);
   for (let start = 0; start < order.length; start += AT_ONCE) {
@@ -63,6 +63,7 @@ function addAccounts(chain: Chain, from: number, to: number): void {
       }),
     );
     chain.changeState({ accounts, codes: [] });
+    await handleSignals();
   }
 }
 
@@ -88,6 +89,7 @@ async function measure(node: ChainNode, accounts: number, dir: string): Promise<
     mining.push(performance.now() - begun);
     cpu.push(((ownCpuSeconds() - before) * 1e6) / PAYMENTS);
     if (mined.transactions.length !== PAYMENTS) throw new RangeError("A block lacks payments");
+    await handleSignals();
   }
   await node.chain.flush();
   const disk = statSync(join(dir, "state", "data.mdb")).blocks * 512;
@@ -110,7 +112,7 @@ await benchmark(async () => {
   let from = 0;
   for (const accounts of SIZES.filter((size) => size <= max)) {
     const before = ownCpuSeconds();
-    addAccounts(chain, from, accounts);
+    await addAccounts(chain, from, accounts);
     const each = ((ownCpuSeconds() - before) * 1e6) / (accounts - from);
     from = accounts;
     rows.push([...(await measure(node, accounts, dir)), each.toFixed(0)]);

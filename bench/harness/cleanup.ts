@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 
 const cleanups: (() => unknown)[] = [];
 /** An interrupt waits for the cleanups under way, so that their order holds. */
@@ -33,6 +34,9 @@ function cleanUpTo(remaining: number): Promise<void> {
   });
   return cleaning;
 }
+
+/** Work that never waits for I/O calls this now and then, or Ctrl-C would go unnoticed until it ends. */
+export const handleSignals = (): Promise<void> => setImmediate();
 
 /** Ctrl-C ends all scopes and then the process, unless the benchmark has a handler of its own. */
 export function cleanUpOnInterrupt(): void {

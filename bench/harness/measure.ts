@@ -1,4 +1,5 @@
 /** Times work, repeats it in rounds, and computes statistics. */
+import { handleSignals } from "./cleanup.ts";
 
 export interface Timing {
   readonly seconds: number;
@@ -44,6 +45,7 @@ export async function alternate<const C extends readonly unknown[], R>(
     for (const [index, contender] of contenders.entries()) {
       const result = await run(contender, round);
       if (round >= warmUp) results[index]?.push(result);
+      await handleSignals();
     }
   return results as never;
 }
