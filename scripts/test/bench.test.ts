@@ -1,9 +1,10 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { countsIn, regressions } from "../../bench/counts/compare.ts";
 import { alternate } from "../../bench/harness/measure.ts";
+import { isChosen, problemOfChoice } from "../../bench/harness/only.ts";
 import { pageFor, recordAll } from "../../bench/harness/record.ts";
 import { spread } from "../../bench/harness/report.ts";
 import { checkCommands } from "../../bench/kvstore-commands/coverage.ts";
@@ -25,7 +26,23 @@ it("a benchmark figure is the median with its range; after a single round it has
   expect(spread([0.456], 2)).toBe("0.46");
 });
 
+it("a benchmark objects if --only has matched no workload", () => {
+  expect(problemOfChoice()).toBeUndefined();
+  expect(isChosen("string: GET a", "^GET")).toBe(false);
+  expect(problemOfChoice()).toBe('No workload was chosen. Their names are like "string: GET a".');
+  expect(isChosen("string: GET a", "GET")).toBe(true);
+  expect(problemOfChoice()).toBeUndefined();
+});
+
 describe("recording results", () => {
+  it("has left a page for each benchmark", () => {
+    const pages = { mutants: "drill", "planted-bugs": "drill", lifetime: "lifetime-kvstore" };
+    const names = readdirSync(join(root, "bench")).flatMap((file) => /^(?!all\.)[\w-]+(?=\.ts$)/.exec(file) ?? []);
+    expect(names).toContain("counts");
+    const recorded = readdirSync(join(root, "bench/results"));
+    expect(names.filter((name) => !recorded.includes(`${pages[name] ?? name}.md`))).toEqual([]);
+  });
+
   it("keeps a run on another version of Node.js than the images' beside the main page", () => {
     expect(["26.3.0", "20.20.2"].map((version) => pageFor("a", version))).toEqual(["a", "a-node20"]);
   });
