@@ -39,3 +39,22 @@ it("once they stop waiting, the longest log among them wins", () => {
   pass(group, false);
   expect(group.get("a").state).toMatchObject({ leader: "b", commit: 3, wasConfirmed: true });
 });
+
+it("a late volume with entries of the next term is not taken for a copy of the new leader's log", () => {
+  const group = waitingGroup();
+  pass(group, false);
+  group.propose("b", "new");
+  group.settle();
+  group.add("c", [...LOG.slice(0, 2), entry(3, 2), entry(4, 2, "given up")]);
+  pass(group, false);
+  expect(group.get("c").entries(1, 4)).toEqual(group.get("b").entries(1, 4));
+});
+
+it("a late volume with a much later term does not replace the new leader's writes", () => {
+  const group = waitingGroup();
+  pass(group, false);
+  group.add("c", [...LOG, entry(4, 50), entry(5, 50, "given up")]);
+  pass(group, false);
+  expect(group.get("c").state).toMatchObject({ leader: "b", commit: 3, wasConfirmed: true });
+  expect(group.get("b").state.hasDiverged).toBe(false);
+});

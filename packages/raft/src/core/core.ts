@@ -81,6 +81,7 @@ export class Core {
       isStarved: false,
       recovery: recovers ? newRecovery(loss, log.last) : undefined,
       abstainsThrough: 0,
+      hasSilentVoter: false,
       hasAcknowledged: false,
       wasConfirmed: false,
       hasDiverged,

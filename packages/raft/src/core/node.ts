@@ -83,6 +83,8 @@ export interface Node {
   recovery: Recovery | undefined;
   /** In terms up to this one, it may have cast a vote that its disk has forgotten. */
   abstainsThrough: number;
+  /** Whether a voter has not reported during the recovery. Its log may have terms that nobody else knows. */
+  hasSilentVoter: boolean;
   /** Whether it has acknowledged entries since the start. */
   hasAcknowledged: boolean;
   /** Whether, since the start, it has caught up with a leader that has committed its whole log. */

@@ -42,10 +42,25 @@ export function isOneOfTwo(node: Node, recovery: Recovery): boolean {
   return votersOf(membership).length === 2 && isVoter(membership, node.config.id);
 }
 
-function isWaitOver(node: Node, recovery: Recovery): boolean {
-  if (!recovery.waitsForAllVoters && node.ticks >= node.config.startWaitTicks) return true;
+export function haveAllReported(node: Node, recovery: Recovery): boolean {
   const voters = votersOf(newestMembership(node, recovery));
   return voters.length > 0 && voters.every((id) => id === node.config.id || recovery.reports.has(id));
+}
+
+const isWaitOver = (node: Node, recovery: Recovery): boolean =>
+  (!recovery.waitsForAllVoters && node.ticks >= node.config.startWaitTicks) || haveAllReported(node, recovery);
+
+/** Far more elections than can lie between two snapshots of volumes. */
+const SKIPPED_TERMS = 10_000;
+
+/**
+ * The term of this member's next election. If those that answer have old volumes, a silent voter may hold entries of the
+ * next terms. Different entries with the same index and term would pass for equal, so those terms are skipped. The random
+ * part sets this jump apart from one that the silent voter has seen.
+ */
+export function nextTerm({ term, log, hasSilentVoter, wasConfirmed, config }: Node): number {
+  const isUnused = !hasSilentVoter || wasConfirmed || term >= log.lastTerm + SKIPPED_TERMS;
+  return isUnused ? term + 1 : term + SKIPPED_TERMS + Math.floor(config.random() * SKIPPED_TERMS);
 }
 
 export function mayAcknowledge(node: Node): boolean {

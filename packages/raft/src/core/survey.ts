@@ -1,7 +1,15 @@
 /** How a member that has started asks the others for their state, and when its recovery (`recovery.ts`) ends. */
 import { acknowledge, withdrawIfContradicted } from "./follower.ts";
 import type { Node, Recovery, Step } from "./node.ts";
-import { hasIntactQuorum, isBefore, isOneOfTwo, lastPosition, mayAcknowledge, newestMembership } from "./recovery.ts";
+import {
+  hasIntactQuorum,
+  haveAllReported,
+  isBefore,
+  isOneOfTwo,
+  lastPosition,
+  mayAcknowledge,
+  newestMembership,
+} from "./recovery.ts";
 import { becomeFollower } from "./step-down.ts";
 import type { Loss, PeerReport } from "./types.ts";
 
@@ -96,6 +104,7 @@ function mayStartAnew(node: Node, recovery: Recovery, report: PeerReport | undef
 /** Call this after each step. */
 export function advanceRecovery(step: Step, recovery: Recovery): void {
   const { node, out } = step;
+  node.hasSilentVoter = !haveAllReported(node, recovery);
   // Sends what was held back.
   acknowledge(step, false);
   if (out.recovery || !(hasCaughtUp(node, recovery) || trustsDisk(node, recovery))) return;
