@@ -142,8 +142,9 @@ describe("without an in-sync set in the Lease", () => {
     expect(ask(without("b"), { peers })).toMatchObject(abstains(/c, which may have been in sync.*-without=b,c/));
     const added = { c: report({ inSync: setOf(4, ["b", "c"], 2) }) };
     expect(ask(without("b"), { peers, reports: added })).toMatchObject(abstains(/last in sync were c/));
-    expect(ask(without("b"), { peers, reports: { c: report({}) } })).toMatchObject({ epochAbove: 4 });
-    expect(ask(without("b,c"), { peers })).toMatchObject({ epochAbove: 4 });
+    // The lost member may have entries of the epochs after 4.
+    expect(ask(without("b"), { peers, reports: { c: report({}) } })).toMatchObject({ epochAbove: 10_004 });
+    expect(ask(without("b,c"), { peers })).toMatchObject({ epochAbove: 10_004 });
   });
 
   it("an empty member that has seen a Lease with data starts no new cluster when the Lease is deleted", () => {
@@ -279,7 +280,7 @@ describe("a member that has just started", () => {
     expect(askWith({ c: report({ dataId: undefined, isComplete: false }) })).toMatchObject(abstains(/waiting for c/));
     expect(askWith({ c: report({}) })).toEqual({ epochAbove: 4 });
     const consented = { ...copy, annotations: { ...copy.annotations, "in-sync-without": "c" } };
-    expect(askWith({}, consented)).toMatchObject({ epochAbove: 4 });
+    expect(askWith({}, consented)).toMatchObject({ epochAbove: 10_004 });
   });
 
   it("leads without a member that was written off, unless that one answers with more", () => {

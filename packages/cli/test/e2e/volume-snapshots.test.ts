@@ -30,13 +30,16 @@ describe.runIf(program("kubectl") && program("jq")).each([whitewater, kvstore])(
     await original.kubectl("delete networkpolicies --all");
     await subject.write(original, "first");
     await original.ok(`OLD=original\n${SAVE}`);
-    for (const pod of (await original.members()).map(nameOf).sort()) {
+    const pods = (await original.members()).map(nameOf).sort();
+    late = pods.at(-1);
+    for (const pod of pods) {
+      // So only the late volume knows the term, or epoch, that the others would begin next.
+      if (pod === late) await original.ok(original.command("switchover"));
       world.marks.push(`before-${pod}`);
       original.marks = [...world.marks];
       await subject.write(original, `before-${pod}`);
       await original.untilServing();
       snapshots.set(`data-${pod}`, await takeSnapshot(original, `data-${pod}`));
-      late = pod;
     }
     world.marks.push("unsaved");
     original.marks = [...world.marks];
@@ -107,6 +110,8 @@ describe.runIf(program("kubectl") && program("jq")).each([whitewater, kvstore])(
     };
     await copy.ok(`${consent} --force --yes`);
     await untilOthersServe();
+    // Without these, kvstore's late member would have the longer log, and be overwritten for that alone.
+    if (subject === kvstore) for (let count = 0; count < 10; count++) await subject.write(copy, "meanwhile");
     await bringLate();
     await throughout(LATE_MS, async () => expect(await readyPods(copy)).toEqual(expect.arrayContaining(others)));
     await copy.kubectl(`delete pod ${others.join(" ")}`);

@@ -23,6 +23,7 @@ import {
   candidacyAfterLoss,
   candidacyAfterStart,
   type Evidence,
+  skipLostEpochs,
   writeOffCommand,
 } from "./lost-entries.ts";
 import type { InSyncSet, StatusReport } from "./messages.ts";
@@ -47,7 +48,7 @@ const RECENT_MS = 1500;
 /** Also stores the Lease as just read, and when this node agreed to take it or why it abstains. */
 export function decideCandidacy(node: NodeState, observed: ObservedLease | undefined, now: number): Candidacy {
   observeLease(node, observed, now);
-  const answer = answerFor(node, observed, now);
+  const answer = skipLostEpochs(node, observed, answerFor(node, observed, now));
   const abstains = "abstain" in answer;
   if (!abstains) {
     node.acquireAttempt = { epoch: observed?.epoch ?? 0, at: now };

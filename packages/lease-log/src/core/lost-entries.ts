@@ -124,3 +124,19 @@ function acceptLoss({ config, meta }: NodeState, record: InSyncRecord, members: 
     annotations: { [config.annotation]: text, [writeOffKey(config.annotation)]: null },
   };
 }
+
+/** Far more takeovers than can lie between saving a Lease and the snapshot of a volume. */
+const SKIPPED_EPOCHS = 10_000;
+
+/**
+ * A member that is written off may hold entries of epochs that an old Lease, or a new one, does not know. If it returned,
+ * different entries with the same index and epoch would pass for equal. So those epochs are skipped.
+ */
+export function skipLostEpochs(node: NodeState, observed: ObservedLease | undefined, answer: Candidacy): Candidacy {
+  const { annotation } = node.config;
+  if ("abstain" in answer || answer.annotations?.[writeOffKey(annotation)] !== null) return answer;
+  const isLeaseOld = node.hasSeenCopy || node.recordLost !== undefined || !readRecord(observed, annotation);
+  const isFirstBoot = node.meta.dataId === undefined;
+  if (!isLeaseOld || isFirstBoot) return answer;
+  return { ...answer, epochAbove: Math.max(answer.epochAbove ?? 0, observed?.epoch ?? 0) + SKIPPED_EPOCHS };
+}
