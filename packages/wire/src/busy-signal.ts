@@ -71,7 +71,10 @@ export class BusySignal {
 
   expectTurn(withinMs: number): void {
     const now = sharedNow();
-    Atomics.store(this.#data.dueAt, 0, now + BigInt(Math.ceil(withinMs)));
+    const dueAt = now + BigInt(Math.ceil(withinMs));
+    const before = Atomics.exchange(this.#data.dueAt, 0, dueAt);
+    // The thread sleeps until the former time.
+    if (before - dueAt > this.#data.busy.everyMs) this.#worker?.postMessage(undefined);
     if (now - this.#refreshedAt >= REFRESH_MS) this.update();
   }
 

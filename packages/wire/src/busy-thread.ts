@@ -42,17 +42,20 @@ function signal(peer: string): void {
   endpoint.request(peer, "busy", NOTHING, { timeoutMs: busy.maxMs }).catch(() => {});
 }
 
+let timer: NodeJS.Timeout | undefined;
+
 function check(): void {
+  clearTimeout(timer);
   if (isBusy()) {
     endpoint.setPeers(config.peers);
     for (const peer of config.peers) signal(peer.id);
   } else endpoint.setPeers(config.keptPeers);
   const untilLateMs = busy.everyMs - lateMs();
-  setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
+  timer = setTimeout(check, untilLateMs > 0 ? untilLateMs : busy.everyMs);
 }
 
-parentPort?.on("message", (update: BusyThreadUpdate) => {
-  config = update;
-  if (!isBusy()) endpoint.setPeers(config.keptPeers);
+parentPort?.on("message", (update: BusyThreadUpdate | undefined) => {
+  config = update ?? config;
+  check();
 });
 check();

@@ -1,6 +1,7 @@
 /** A peer whose event loop is blocked. It runs in a thread, which blocks until the test lets it go on. */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, it } from "vitest";
 import { createEndpoint, type WireOptions } from "../src/index.ts";
@@ -107,6 +108,15 @@ it("a peer with a blocked event loop reports that it is alive with the new secre
   secrets.splice(0, 1, "new");
   await cutSignal();
   block("new");
+  await expect.poll(() => seen).toContain("busy a");
+});
+
+it("a peer signals that it is busy if it expects a turn sooner than it had announced", async () => {
+  const { seen, sockets, block } = await pair();
+  await expect.poll(() => sockets).toHaveLength(2);
+  // Until the handshake is done, its end would bring a signal too.
+  await setTimeout(500);
+  block();
   await expect.poll(() => seen).toContain("busy a");
 });
 
