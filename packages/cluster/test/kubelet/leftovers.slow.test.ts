@@ -48,6 +48,23 @@ describe.runIf(hasProc).each(isolationLevels)("stopping the cluster with isolati
     expect(withVariable(name)).toEqual([]);
   });
 
+  it("starts a crashing container only once if the timer of its back-off is late", async () => {
+    const [startTimeoutMs, backoffBaseMs, runMs] = [29_999, 20, 200];
+    const startTimes: number[] = [];
+    const clock = {
+      now: systemClock.now,
+      after(ms: number, callback: () => void) {
+        if (ms === startTimeoutMs) startTimes.push(performance.now());
+        return systemClock.after(ms + 5 * backoffBaseMs, callback);
+      },
+    };
+    fixture = await openFixture(isolation, { clock, timing: { startTimeoutMs, backoffBaseMs } });
+    await fixture.run("pod", { containers: [sh("main", `sleep ${runMs / 1000}; exit 1`)] });
+    await expect.poll(() => startTimes.length).toBeGreaterThanOrEqual(4);
+    const gaps = startTimes.slice(1).map((time, index) => time - startTimes[index]);
+    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(runMs);
+  });
+
   it("kills a process that left its group, forks constantly and keeps starting new programs", async () => {
     const name = `restless-${isolation}-${process.pid}`;
     fixture = await openFixture(isolation);

@@ -42,6 +42,7 @@ export class PodWorker {
   #refreshing: Promise<void> = Promise.resolve();
   /** Whether a source of the volumes, such as a ConfigMap, has changed since their setup began. */
   #areVolumesStale = false;
+  #steps = 0;
   #isObjectGone = false;
   #isStopping = false;
 
@@ -173,7 +174,12 @@ export class PodWorker {
     if (isEnding(this.#pod, this.#state)) this.#ending.abort();
     const { clock } = this.#host.options;
     const { actions, wakeAt } = decide(this.#pod, this.#state, clock.now());
-    for (const action of actions) this.#perform(action);
+    const step = ++this.#steps;
+    for (const action of actions) {
+      this.#perform(action);
+      // The action has caused a further step, which has decided anew. Going on could start a container twice.
+      if (this.#steps !== step) return;
+    }
     if (wakeAt !== Number.POSITIVE_INFINITY) {
       this.#cancelWake = clock.after(Math.max(0, wakeAt - clock.now()), () => this.#step());
     }
@@ -297,6 +303,8 @@ export class PodWorker {
     if (probe === undefined) return;
     await this.runtime.network.namespace?.sync();
     const { ok, output } = await runProbe(probe, this.runtime.target(container));
+    // An exec probe may have reached a port that was opened since. It must be published before the pod counts as ready.
+    if (ok && probe.exec) await this.runtime.network.namespace?.sync();
     // Ignore the result of a probe that belongs to an earlier run.
     if (this.#state.containers[name]?.containerID !== probedContainerID) return;
     this.#dispatch({ type: "probed", name, kind, ok, output });
