@@ -44,6 +44,7 @@ export function draw(entries: readonly Entry[]): string {
   const size = `width="${COLUMNS * PANEL.width}" height="${HEAD_HEIGHT + Math.ceil(panels.length / COLUMNS) * PANEL.height}"`;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" ${size} font-family="sans-serif" font-size="11">`,
+    "<title>Resources over time</title>",
     `<rect ${size} fill="white"/><defs><g id="operations">${marks.join("")}</g></defs>`,
     text(
       PLOT.left,
