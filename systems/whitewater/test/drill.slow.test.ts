@@ -45,7 +45,13 @@ it.runIf(program("openssl") !== undefined)(
     const port = Number(group.members[0]?.etcdAddress.split(":")[1]);
     const workload = drill.workloads.counters.connect({ ...access, members: () => [{ ...found, port }] }, 0);
     const readCounter = () => workload.perform("a", { op: "get", counter: 0 }, new AbortController().signal);
-    await expect.poll(readCounter, { timeout: 30_000 }).toMatchObject({ kind: "done", output: 0, member: "w-0" });
+    await expect.poll(readCounter, { timeout: 30_000 }).toEqual({
+      kind: "done",
+      output: 0,
+      member: "w-0",
+      commands: ["etcdctl get a:0", "printf '%s\\n' '' 'get a:0' '' '' | etcdctl txn"],
+      replies: [],
+    });
     await group.members[0]?.kill("SIGKILL");
     await member();
     await expect
