@@ -20,10 +20,8 @@ const MAX_ROUNDS = 15;
 /** What V8 allocates depends on its version, so allocations are compared only with a page of the same Node.js. */
 const hasAllocations = existsSync(recordedPath(pageFor("counts")));
 const page = hasAllocations ? pageFor("counts") : "counts";
-const risenIn = (counts: Counts): string[] =>
-  options["without-comparison"]
-    ? []
-    : regressions(countsIn(readFileSync(recordedPath(page), "utf8")), counts, hasAllocations);
+const recorded = options["without-comparison"] ? undefined : countsIn(readFileSync(recordedPath(page), "utf8"));
+const risenIn = (counts: Counts): string[] => (recorded ? regressions(recorded, counts, hasAllocations) : []);
 
 /** Heartbeats and work in the background only ever add. */
 const lowestOf = (rounds: readonly number[][]): number[] =>
