@@ -1,8 +1,11 @@
 /** Rate limits that several webservers share through a real Redis, which fails and recovers. */
+import { execFileSync } from "node:child_process";
+import { setImmediate } from "node:timers/promises";
 import { program, until } from "@coracle/testing";
 import { Redis } from "ioredis";
 import { Registry } from "prom-client";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { createRedisStore } from "../../src/web/limits/redis-store.ts";
 import { startRedis } from "./support/redis.ts";
 import { adminKey, startWeb, type TestServer } from "./support/server.ts";
 
@@ -133,6 +136,21 @@ describe.skipIf(!redisServer)("rate limiting with Redis", () => {
     expect((await web.get(path)).headers.get("ratelimit-mode")).toBe("local");
     redis.resume();
     await until(async () => (await modeOf(web)) === "shared");
+  });
+
+  it("does not take a stall of its own event loop for a timeout of Redis", async () => {
+    const redis = await startRedis(redisServer!);
+    const store = createRedisStore({ host: "127.0.0.1", port: redis.port, timeoutMs: 250 });
+    onTestFinished(() => store.stop());
+    await until(() => store.connected);
+    // From here, the event loop runs its timers before it reads its sockets again.
+    await setImmediate();
+    const drawn = store.draw([{ key: "a", bucket: { capacity: 3, refillMs: 3_600_000 } }]);
+    // Block until Redis has answered, and longer than the timeout.
+    const cli = [program("redis-cli"), ["-p", String(redis.port), "dbsize"]];
+    do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+    while (Number(execFileSync(...cli)) === 0);
+    expect(await drawn).toMatchObject([{ remaining: 2 }]);
   });
 
   it("starts without Redis and finds it later", async () => {

@@ -1,6 +1,6 @@
 /** The rate limiter's token buckets in Redis, which all webservers share. */
 import { Redis } from "ioredis";
-import { messageOf } from "../../errors.ts";
+import { BlockchainError, messageOf } from "../../errors.ts";
 import { hasToken, type TokenResult, tokenResultOf } from "./bucket.ts";
 import type { BucketCharge, BucketStore } from "./types.ts";
 
@@ -36,6 +36,8 @@ return answer
 /** All keys have the same hash tag. So they are on the same node of a Redis Cluster, which the script requires. */
 const PREFIX = "{blockchain:limits}:";
 
+const CONNECT_TIMEOUT_MS = 2000;
+
 export interface RedisStore extends BucketStore {
   /** Whether there is a connection. If not, `draw` fails at once. */
   readonly connected: boolean;
@@ -67,8 +69,9 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     ...(password !== undefined && { password }),
     // With RESP3, a proxy may refuse HELLO, and a server's notice of maintenance would lengthen the timeout below.
     protocol: 2,
-    connectTimeout: 2000,
-    commandTimeout: timeoutMs,
+    connectTimeout: CONNECT_TIMEOUT_MS,
+    // For the handshake. Our own commands have `answerOf`.
+    commandTimeout: CONNECT_TIMEOUT_MS + timeoutMs,
     enableOfflineQueue: false,
     maxRetriesPerRequest: 0,
     autoResendUnfulfilledCommands: false,
@@ -85,9 +88,9 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     get connected() {
       return redis.status === "ready";
     },
-    draw: (charges) => draw(redis, charges),
+    draw: (charges) => answerOf(draw(redis, charges), timeoutMs),
     ping: async () => {
-      await redis.ping();
+      await answerOf(redis.ping(), timeoutMs);
     },
     onChange: (listener) => {
       redis.on("ready", () => listener());
@@ -95,6 +98,18 @@ export function createRedisStore({ host, port, password, timeoutMs }: RedisOptio
     },
     stop: () => redis.disconnect(),
   };
+}
+
+/**
+ * Rejects if no answer has arrived after `ms`. When this process has stalled, its timers run before it reads its
+ * sockets. So the verdict waits for that read: the answer may have been there all along.
+ */
+function answerOf<T>(command: Promise<T>, ms: number): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timeOut = () => reject(new BlockchainError("connection", "Command timed out"));
+    const timer = setTimeout(() => setImmediate(timeOut), ms);
+    command.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 async function draw(redis: Redis, charges: readonly BucketCharge[]): Promise<TokenResult[]> {
