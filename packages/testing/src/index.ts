@@ -16,7 +16,7 @@ export { type HeldWrites, holdWrites } from "./disk.ts";
 export { compileExample } from "./example.ts";
 export { startHttpProxy } from "./http-proxy.ts";
 export { pathsOpenToOthers } from "./modes.ts";
-export { freePort, freePorts } from "./ports.ts";
+export { freePort, freePorts, processSlot } from "./ports.ts";
 export { allowsPodNetworks, GO_CLIENT_ENV, libraries, ownProgram, program, programIn } from "./programs.ts";
 export { type Relay, startRelay } from "./relay.ts";
 export { hasS3Server, type S3Fault, type S3Server, startS3Server } from "./s3.ts";

@@ -1,7 +1,9 @@
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
-import { eventually, freePort, freePorts, ManualClock, poll, until } from "../src/index.ts";
+import { eventually, freePort, freePorts, ManualClock, poll, root, until } from "../src/index.ts";
 
 it("until() names the awaited condition in its timeout error", async () => {
   await expect(until(() => false, "a leader", 10)).rejects.toThrow("Timed out after 10 ms: waiting for a leader");
@@ -27,10 +29,17 @@ it("free ports differ, and skip one that is in use", async () => {
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const ports = [];
-  // Nearly once round the block, and on past the port in use.
+  // Round the block, and on past the port in use.
   for (let i = 0; i < 110; i++) ports.push(...(await freePorts(10)));
   expect(new Set(ports.slice(0, 500)).size).toBe(500);
   expect(ports).not.toContain(server.address().port);
+});
+
+it("two processes with the same VITEST_POOL_ID never get the same free port", async () => {
+  const ours = new Set(await freePorts(500));
+  const script = `import("@coracle/testing").then(async ({ freePorts }) => console.log("%j", await freePorts(550)))`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["-e", script], { cwd: root });
+  expect(JSON.parse(stdout).filter((port) => !ours.has(port))).toHaveLength(550);
 });
 
 it("a manual clock fires timers in order, each at its time, also those that a timer sets", () => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { joinNetwork } from "@coracle/cluster/ports";
-import { GO_CLIENT_ENV, root } from "@coracle/testing";
+import { GO_CLIENT_ENV, processSlot, root } from "@coracle/testing";
 
 export interface Outcome {
   readonly code: number | null;
@@ -55,7 +55,7 @@ export const forgetfulDns = "dnsCacheSeconds: 0\n";
  * Each worker has addresses of its own. Otherwise a cluster that a test stops might lose them to another test's cluster,
  * and could not start again.
  */
-const net = 100 + 10 * Number(process.env.VITEST_POOL_ID ?? 0);
+const netOf = async (site: number): Promise<number> => 100 + 10 * (await processSlot()) + site;
 
 /** Node.js 20 optimizes functions so early that these short-lived processes spend a seventh of their CPU time on it. */
 const optimizesLater = process.version.startsWith("v20.") && {
@@ -74,7 +74,7 @@ export async function install(
 ): Promise<Installation> {
   await promisify(execFile)(process.execPath, [join(root, "scripts/prepare.mjs"), "--no-types"]);
   const home = await mkdtemp(join(tmpdir(), "coracle-home-"));
-  await writeFile(join(home, "config.yaml"), `net: ${net + site}\n${settings}`);
+  await writeFile(join(home, "config.yaml"), `net: ${await netOf(site)}\n${settings}`);
   const env = {
     ...process.env,
     ...GO_CLIENT_ENV,
