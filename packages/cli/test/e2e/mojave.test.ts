@@ -113,9 +113,10 @@ describe.runIf(kubectl)("coracle up mojave", () => {
   });
 
   it("pays withdrawals from a 2-of-3 multisig vault, whose keys are in no backup", async () => {
-    const custody = JSON.parse(
-      await coracle.ok(`${EXEC} mojave-sequencer-deployment-0 -- mojave-sequencer custody --json`),
-    );
+    const overview = async () =>
+      JSON.parse(await coracle.ok(`${EXEC} mojave-sequencer-deployment-0 -- mojave-sequencer custody --json`));
+    // The drill's payouts needed only two signers. Each polls Bitcoin by itself, so the third may still be behind.
+    const custody = await poll(overview, ({ available }) => available === 3, SOON.timeout);
     expect(custody).toMatchObject({ quorum: { threshold: 2 }, available: 3 });
     const { folder } = JSON.parse(await coracle.ok(`coracle backup mojave --json --out ${coracle.home}/out`));
     expect((await readdir(folder)).sort()).toEqual(["coracle-origin", "custody", "rollup"]);
