@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { annotate } from "../src/emergency/carry-out.ts";
 import { planLoss, planSkip, planWriteOff } from "../src/emergency/plan.ts";
 import { takeSafetyCopy } from "../src/emergency/safety-copy.ts";
+import { settledSurvey } from "../src/emergency/survey.ts";
 
 const record = (members, epoch = 1) => ({
   "coracle.dev/in-sync": JSON.stringify({ dataId: "d", epoch, version: 1, members }),
@@ -39,6 +40,27 @@ test("starting members and voters without a pod count as silent", () => {
   expect(planLoss(surveyOf({ ...lacking({ configMap: "witness" }), election }, {}))).toMatchObject([
     { annotations: { a: "1", b: null }, members: ["m-0"], silent: ["m-1", "m-9"] },
   ]);
+});
+
+const opening = {
+  witness: { configMap: "witness", missing: [{ record: "store", reason: "its data is not open yet" }] },
+};
+const withoutLease = (...members) => ({ ...surveyOf(...members), lease: undefined });
+
+test("a member that has not yet compared its disk with the witness counts as silent", () => {
+  const steps = planLoss(withoutLease(lacking({ configMap: "witness" }), opening));
+  expect(steps).toMatchObject([{ members: ["m-0"], silent: ["m-1"] }]);
+});
+
+test("a survey waits for a member that opens its data, but not for ever, and not beside a ready one", async () => {
+  const [starting, lost] = [withoutLease(opening), withoutLease(lacking({ configMap: "witness" }))];
+  const [surveys, report] = [[starting, starting, lost], vi.fn()];
+  expect(await settledSurvey(async () => surveys.shift(), report)).toBe(lost);
+  expect(report.mock.calls).toEqual([["Waiting for m-0: its data is not open yet"]]);
+  expect(await settledSurvey(async () => starting, report, 10)).toBe(starting);
+  const survey = vi.fn(async () => withoutLease(opening, { isReady: true }));
+  await settledSurvey(survey, report);
+  expect(survey).toHaveBeenCalledOnce();
 });
 
 test("a silent pod counts for a shard unless it is known to be of another", () => {

@@ -14,7 +14,7 @@ import { findSystem } from "../deployment/systems.ts";
 import { annotate, objectOf, restart, untilServing } from "../emergency/carry-out.ts";
 import { planLoss, planSkip, planWriteOff, refusal } from "../emergency/plan.ts";
 import { takeSafetyCopy } from "../emergency/safety-copy.ts";
-import { surveyOf } from "../emergency/survey.ts";
+import { settledSurvey, surveyOf } from "../emergency/survey.ts";
 import type { Step, Survey } from "../emergency/types.ts";
 import { CliError, usageError } from "../errors.ts";
 import { targetFlags } from "../hints.ts";
@@ -111,7 +111,10 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
 async function check(call: CommandContext, deployment: SystemDeployment, emergency: Emergency): Promise<Step[]> {
   const { shard, member, force } = call.options;
   const range = { min: 0, max: (deployment.system.shards?.maxShards ?? 1) - 1, otherwise: 0 };
-  const survey = await surveyOf(deployment);
+  const survey = await settledSurvey(
+    () => surveyOf(deployment),
+    (line) => writeErr(`${line}\n`),
+  );
   const steps = emergency.plan(survey, shard === undefined ? undefined : numberOption("--shard", shard, range));
   const answers = `${survey.members.filter(({ hasAnswered }) => hasAnswered).length} of ${survey.members.length} have answered.`;
   if (steps.length === 0) throw refusal(`${emergency.nothingToDo} ${answers} See: ${hint("status", call, deployment)}`);

@@ -30,12 +30,14 @@ export function planLoss(survey: Survey, shard?: number): Step[] {
       return { ...leaseStep(group, annotations, findings), needsRestart, emptiedShard };
     if (kind === "lease" || name !== survey.configMap)
       throw refusal(`${consent.members[0]} names ${kind}/${name}, which is not its witness in this installation.`);
+    // One that does not wait for the consent is still opening its disk, which may have the data.
+    const decided = members.map((each) => ({ ...each, hasAnswered: waiting.includes(each) }));
     return {
       kind,
       name,
       annotations,
       members: consent.members,
-      silent: consent.isOwnDataOnly ? [] : silentAmong(members),
+      silent: consent.isOwnDataOnly ? [] : silentAmong(decided),
       findings,
     };
   });
