@@ -17,6 +17,7 @@ import { type PreparedEntry, replayNotifications } from "./apply/prepared.ts";
 import { isRestoreOperation, RESTORE_OPERATIONS } from "./apply/staged-restore.ts";
 import { type DecodedOperation, decodeOperation, type Operation } from "./encoding/entry.ts";
 import type { ChangeListener, OperationRunner } from "./keyspace.ts";
+import { LongCommands } from "./long-commands.ts";
 import { checkClock, LONG, metered, NO_LIMITS, OBJECT_BYTES, unlessLong, type WorkLimits, WorkMeter } from "./meter.ts";
 import type { ScratchKeyspace, Store } from "./store.ts";
 
@@ -33,6 +34,9 @@ const LONG_MS = 50;
 const LONG_WALL_MS = 1000;
 /** An operation that touches a few rows for each of so few arguments is never long. */
 const FEW_ARGUMENTS = 8;
+
+/** A dry run lasts for one entry only. */
+const longWrites = new LongCommands();
 
 export class DryRun implements OperationRunner {
   /** The data after the operations so far. It can't be used any more once one of them has thrown. */
@@ -123,9 +127,12 @@ export class DryRun implements OperationRunner {
     const staysOnThisThread = isRestoreOperation(operation) || boundOf(operation as DecodedOperation) === "value";
     const isShort = operation.args.length <= FEW_ARGUMENTS && isBoundedByRequest(operation as DecodedOperation);
     if (staysOnThisThread || isShort) return this.attempt(operation);
-    const outcome = hasManyArguments(operation, this.#limits)
-      ? LONG
-      : unlessLong(this.#limits, () => this.attempt(operation));
+    const { code, args } = operation;
+    const canMove = this.#limits.longSteps !== undefined;
+    if (hasManyArguments(operation, this.#limits) || (canMove && longWrites.skips(code, args))) return "long";
+    const stepsBefore = this.#steps;
+    const outcome = unlessLong(this.#limits, () => this.attempt(operation));
+    longWrites.attempted(code, args, outcome === LONG ? this.#steps - stepsBefore : 0);
     return outcome === LONG ? "long" : outcome;
   }
 

@@ -33,6 +33,8 @@ export interface RangeQuery {
    * though its checksum is verified.
    */
   readonly omitsStrings?: boolean | undefined;
+  /** For parts that are compared with others and then dropped. They are charged no memory, and less work. */
+  readonly isOnlyCompared?: boolean | undefined;
   /** For `rows` only: also yields the tombstones that are still in memory, with `REMOVED` (layer.ts) as their value. */
   readonly withRemoved?: boolean | undefined;
   /** Promises that the range lies within one table of one collection, which may then be cached (scan-cache.ts). */

@@ -30,6 +30,7 @@ const TAG_BYTES = 1;
 
 /** The cost of scanning one row, for the work limit (meter.ts). */
 export const ROW_STEPS = 3;
+export const COMPARED_ROW_STEPS = 1;
 
 export const rowMemory = ({ key, stored }: Row): number => OBJECT_BYTES + key.length + stored.length;
 
@@ -122,8 +123,8 @@ export class LayeredRows implements PartsTable, KeyRows {
     let left = query.limit ?? Number.POSITIVE_INFINITY;
     if (left <= 0) return;
     for (const row of this.#layer.rows(withoutLimit(query))) {
-      chargeSteps(ROW_STEPS, row.stored.length);
-      chargeMemory(rowMemory(row));
+      chargeSteps(query.isOnlyCompared ? COMPARED_ROW_STEPS : ROW_STEPS, row.stored.length);
+      if (!query.isOnlyCompared) chargeMemory(rowMemory(row));
       yield row;
       if (--left <= 0) return;
     }

@@ -13,6 +13,7 @@ import { fromLatin1 } from "../../buffers.ts";
 import { EncodedReply, type Reply, ReplyError } from "../../reply.ts";
 import type { RespVersion } from "../../resp/encode.ts";
 import { encodeEntryInSteps, inDatabase } from "../../store/encoding/entry.ts";
+import { LongCommands } from "../../store/long-commands.ts";
 import type { WorkLimits } from "../../store/meter.ts";
 import type { Store } from "../../store/store.ts";
 import { inTurns, mapInTurns, nextTurn } from "../../turns.ts";
@@ -66,6 +67,7 @@ export interface ThreadData {
 type ReadStore = Pick<Store, "dir" | "flush" | "applied" | "isRestoring" | "reader" | "onFileReplaced">;
 
 export class LongReads {
+  readonly known = new LongCommands();
   readonly #store: ReadStore;
   readonly #cursors: ScanCursors;
   readonly #thread: JobThread<ReadJob, ReadResult>;

@@ -4,7 +4,7 @@
  * (long-reads.ts).
  */
 import { type Reply, ReplyError, replyBytes } from "../../reply.ts";
-import { isTooLarge, LONG, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
+import { isTooLarge, metered, NO_LIMITS, unlessLong, WorkMeter } from "../../store/meter.ts";
 import { nextTurn, Turn } from "../../turns.ts";
 import { canReadNow } from "../access.ts";
 import { answerRead, hasFlag } from "../command.ts";
@@ -69,7 +69,7 @@ async function answerLater(session: Session, calls: readonly Call[], done: OnRep
 type Outcome = Reply[] | "long" | "no room";
 
 function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
-  const { cursors, lookups, tracking, outputBudget, workLimits, eviction } = session.server;
+  const { cursors, lookups, tracking, outputBudget, workLimits, eviction, longReads } = session.server;
   const space = lookups.reader(session.database);
   const replies: Reply[] = [];
   const meter = new WorkMeter({ maxBytes: workLimits.maxBytes, maxSteps: Math.min(SLICE_STEPS, workLimits.maxSteps) });
@@ -87,14 +87,16 @@ function runTimeSlice(session: Session, calls: readonly Call[]): Outcome {
     }
   };
   const first = calls[0];
+  // A read that is not fast is alone in its group.
+  const mayBeLong = first?.kind === "read" && !(hasFlag(first.command, "fast") && first.args.length <= FEW_ARGUMENTS);
+  if (mayBeLong && longReads.known.skips(first.name, first.args)) return "long";
   try {
-    // A read that is not fast is alone in its group.
-    if (first?.kind !== "read" || (hasFlag(first.command, "fast") && first.args.length <= FEW_ARGUMENTS))
-      metered(meter, answerAll);
-    else if (unlessLong(SLICE_LIMITS, () => metered(meter, answerAll)) === LONG && replies.length === 0) return "long";
+    if (mayBeLong) unlessLong(SLICE_LIMITS, () => metered(meter, answerAll));
+    else metered(meter, answerAll);
   } catch (error) {
     if (!isTooLarge(error)) throw error;
   }
+  if (mayBeLong) longReads.known.attempted(first.name, first.args, replies.length === 0 ? meter.steps : 0);
   if (replies.length === 0) return "long";
   if (sizeBytes > SMALL_REPLY_BYTES && outputBudget.isFull && !session.isClosed) return "no room";
   if (session.client.tracking) tracking.readAll(session, calls.slice(0, replies.length));

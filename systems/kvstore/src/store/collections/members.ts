@@ -57,6 +57,8 @@ export interface ReadableMembers {
   get(name: Uint8Array): Buffer | undefined;
   /** Finish the walk before you change anything. Unless it `mayEndEarly`, its whole cost is expected (meter.ts). */
   all(mayEndEarly?: boolean): Iterable<Member>;
+  /** Only for unpacked members: their rows, in an order that all collections share. */
+  rows?(isOnlyCompared?: boolean): Iterable<Row>;
   /** About `count` members from a cursor on. The cursor is 0 at the start, and 0 again after the last page. */
   page(cursor: number, count: number): { readonly next: number; readonly members: readonly Member[] };
   /** A random member; `random` is at least 0 and less than 1. Undefined if there are no members. */
@@ -280,6 +282,10 @@ class UnpackedMembers implements ReadableMembers {
     for (const part of this.#unpacked.rows(MEMBERS)) yield memberOf(part);
   }
 
+  rows(isOnlyCompared = false): Iterable<Row> {
+    return this.#unpacked.rows(MEMBERS, { isOnlyCompared });
+  }
+
   /** The cursor is the last checksum plus one. Members with the same checksum are returned together. */
   page(cursor: number, count: number): ReturnType<ReadableMembers["page"]> {
     const members: Member[] = [];
@@ -338,6 +344,9 @@ function checksumBytes(value: number): Buffer {
   return bytes;
 }
 
+/** Whether a member of this name is certain to have the same key in every collection. */
+export const hasChecksumOfName = (name: Uint8Array): boolean => name.length <= MAX_ALWAYS_CHECKSUMMED_BYTES;
+
 function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const isLong = name.length > MAX_SHORT_NAME_BYTES;
   const nameOrDigest = isLong ? createHash("sha256").update(name).digest() : name;
@@ -345,7 +354,7 @@ function partKeyOf(parts: PartsReader, name: Uint8Array): Buffer {
   const at = key.length - nameOrDigest.length;
   key[at - 1] = isLong ? LONG_NAME : SHORT_NAME;
   copyInto(key, nameOrDigest, at);
-  if (name.length > MAX_ALWAYS_CHECKSUMMED_BYTES) {
+  if (!hasChecksumOfName(name)) {
     setUint32(key, 0, at - NAME_OFFSET);
     if (parts.getBy(key)) return key;
   }
@@ -376,7 +385,7 @@ function putMember(parts: CollectionParts, key: Buffer, name: Buffer, value: Buf
   }
 }
 
-function memberOf(row: Row): Member {
+export function memberOf(row: Row): Member {
   const value = partValueIn(row);
   if (row.key[PREFIX_BYTES + FORM_OFFSET] === SHORT_NAME) return [tailOf(row.key, PREFIX_BYTES + NAME_OFFSET), value];
   const reader = new ByteReader(value);

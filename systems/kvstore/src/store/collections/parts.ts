@@ -89,7 +89,7 @@ export class PartsReader {
 
   /** Like `range`, but each key still begins with `PREFIX_BYTES`, and `partValueIn` gives the value. */
   rows(table: number, query: RangeQuery = {}): Iterable<Row> {
-    const { start = EMPTY, end, includeEnd = true, afterStart, limit, isReverse, keysOnly } = query;
+    const { start = EMPTY, end, includeEnd = true, afterStart, limit, isReverse, keysOnly, isOnlyCompared } = query;
     const last = end ? partKey(this.id, table, end) : partKey(this.id, table + 1, EMPTY);
     return this.#parts.range({
       start: partKey(this.id, table, start),
@@ -99,6 +99,7 @@ export class PartsReader {
       limit,
       isReverse,
       keysOnly,
+      isOnlyCompared,
       isInOneGroup: true,
     });
   }

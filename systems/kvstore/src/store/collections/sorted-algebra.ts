@@ -3,11 +3,13 @@
 import { compareBytes } from "../../buffers.ts";
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { meteredCompare } from "../meter.ts";
+import { ROW_STEPS } from "../layered-rows.ts";
+import { expectSteps, meteredCompare } from "../meter.ts";
 import { type Args, decimal, integer, integerFrom, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount } from "./bounds.ts";
 import { typeOf } from "./head.ts";
 import { type ReadableMembers, readMembers } from "./members.ts";
+import { commonMembers, ownMembers } from "./members-join.ts";
 import { scoreIn } from "./scores.ts";
 import type { ScoredMember } from "./sorted.ts";
 
@@ -91,6 +93,8 @@ function sourceAt(space: ReadableKeyspace, key: Buffer): Omit<Source, "weight"> 
 
 const scoreOf = ({ isPlain, weight }: Source, value: Buffer): number => weight * (isPlain ? 1 : scoreIn(value));
 
+const membersOf = ({ members }: Source): ReadableMembers => members;
+
 const bySize = (sources: readonly Source[]): Source[] => [...sources].sort((a, b) => a.members.size - b.members.size);
 
 const COMBINATIONS: Readonly<
@@ -102,6 +106,7 @@ const COMBINATIONS: Readonly<
 
 function union(sources: readonly Source[], aggregate: Aggregate): Iterable<ScoredMember> {
   checkMemberCount(sources.reduce((size, { members }) => size + members.size, 0));
+  expectSteps(sources.reduce((steps, { members }) => steps + (members.rows ? members.size * ROW_STEPS : 0), 0));
   const found = new Map<string, ScoredMember>();
   for (const source of bySize(sources))
     for (const [name, value] of source.members.all()) {
@@ -119,13 +124,9 @@ function* intersection(
 ): Generator<ScoredMember> {
   const [smallest, ...others] = bySize(sources) as [Source, ...Source[]];
   checkMemberCount(smallest.members.size * sources.length);
-  next: for (const [name, value] of smallest.members.all(mayEndEarly)) {
+  for (const [name, value, valueAt] of commonMembers(smallest.members, others.map(membersOf), mayEndEarly)) {
     let score = orZero(scoreOf(smallest, value));
-    for (const other of others) {
-      const found = other.members.get(name);
-      if (!found) continue next;
-      score = aggregate(score, scoreOf(other, found));
-    }
+    for (let i = 0; i < others.length; i++) score = aggregate(score, scoreOf(others[i] as Source, valueAt(i)));
     yield { name, score };
   }
 }
@@ -133,8 +134,8 @@ function* intersection(
 function* difference([first, ...others]: readonly Source[]): Generator<ScoredMember> {
   if (!first) return;
   checkMemberCount(first.members.size * (1 + others.length));
-  for (const [name, value] of first.members.all())
-    if (!others.some(({ members }) => members.get(name))) yield { name, score: scoreOf(first, value) };
+  for (const [name, value] of ownMembers(first.members, others.map(membersOf)))
+    yield { name, score: scoreOf(first, value) };
 }
 
 export const inOrder = (members: Iterable<ScoredMember>): ScoredMember[] =>
