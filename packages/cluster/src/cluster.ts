@@ -250,6 +250,7 @@ function openKubelet(
       environment: (podIp, pod) => preloadEnvironment({ plan, podIp, pod, ...filesOf(pod, podIp) }),
     },
     podNetwork: { mode: options.podNetwork, namespaces, filesOf },
+    onPodEnded: (pod) => policies.ended(pod),
     timing: { backoffBaseMs: options.restartBackoffMs, nodeLeaseMs: Math.min(10_000, options.nodeGracePeriodMs / 4) },
   });
 }

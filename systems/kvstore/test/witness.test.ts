@@ -68,3 +68,14 @@ it.each([
   }).stop();
   expect(JSON.parse(annotations[key])).toMatchObject({ ...before, committed: { epoch: 2, index } });
 });
+
+it("a primary whose Lease writes are refused stops without waiting for a retry", async () => {
+  const record = { dataId: "a", epoch: 2, version: 1, members: ["x"] };
+  const election = {
+    observed: { annotations: { "coracle.dev/in-sync": JSON.stringify(record) } },
+    annotate: (_, { retries }) => (retries ? new Promise(() => {}) : Promise.reject(new Error("Unauthorized"))),
+  };
+  const status = () => ({ role: "primary", mode: "sync", epoch: 2, applied: { epoch: 2, index: 9 } });
+  const stopped = commitRecorder(election, { status }).stop();
+  expect(await Promise.race([stopped.then(() => "stopped"), new Promise(setImmediate)])).toBe("stopped");
+});

@@ -41,6 +41,8 @@ export interface KubeletOptions {
     readonly namespaces: Pick<PodNamespaces, "open">;
     filesOf(pod: Pod, podIp: string): { readonly policyFile: string; readonly faultsFile: string };
   };
+  /** Called when a pod's processes have ended for good, or the kubelet has given them up. */
+  readonly onPodEnded?: (pod: Pod) => void;
   readonly timing?: Partial<KubeletTiming>;
 }
 

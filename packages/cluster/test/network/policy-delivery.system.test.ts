@@ -88,6 +88,19 @@ test("a pod is in the policy file before it starts, even if its status is not wr
   expect((await table()).pods["127.9.16.1"]).toEqual({ ingress: [] });
 });
 
+test("a pod that is deleted by force keeps its rules until its processes have ended", async () => {
+  isolate("db");
+  const pod = podNamed(1, "127.9.16.1");
+  registry.put("pods", pod);
+  policies.fileFor(pod, "127.9.16.1");
+  registry.drop("pods", "default", "db-1");
+  deliver();
+  expect((await table()).pods).toEqual({ "127.9.16.1": { ingress: [] } });
+  policies.ended(pod);
+  deliver();
+  expect((await table()).pods).toEqual({});
+});
+
 test("a reused address gets the rules of its new pod", async () => {
   isolate("db");
   registry.put("pods", podNamed(1, "127.9.16.1"));

@@ -10,6 +10,7 @@ interface Pending {
   readonly change: AnnotationChange;
   readonly resolve: (record: LeaseRecord) => void;
   readonly reject: (error: unknown) => void;
+  readonly isRetried: boolean;
 }
 
 const MAX_PENDING = 1000;
@@ -26,9 +27,9 @@ export class PendingAnnotations {
     return this.#pending.length === 0;
   }
 
-  add(change: AnnotationChange): Promise<LeaseRecord> {
+  add(change: AnnotationChange, isRetried = true): Promise<LeaseRecord> {
     return new Promise((resolve, reject) => {
-      if (this.#pending.length < MAX_PENDING) this.#pending.push({ change, resolve, reject });
+      if (this.#pending.length < MAX_PENDING) this.#pending.push({ change, resolve, reject, isRetried });
       else reject(new ElectionError("not-leader", `more than ${MAX_PENDING} changes of the Lease are waiting`));
     });
   }
@@ -53,6 +54,12 @@ export class PendingAnnotations {
     });
     this.#pending = batch.slice();
     return { change, written: (record) => this.#settle(batch, record) };
+  }
+
+  /** Call this when a request has failed. */
+  rejectUnretried(error: unknown): void {
+    for (const entry of this.#pending) if (!entry.isRetried) entry.reject(error);
+    this.#pending = this.#pending.filter(({ isRetried }) => isRetried);
   }
 
   rejectAll(error: unknown): void {

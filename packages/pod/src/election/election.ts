@@ -142,10 +142,10 @@ class LeaseElection implements Election {
     await done;
   }
 
-  annotate(change: AnnotationChange): Promise<LeaseRecord> {
+  annotate(change: AnnotationChange, options?: { readonly retries?: boolean }): Promise<LeaseRecord> {
     if (!this.#term?.isValid())
       return Promise.reject(new ElectionError("not-leader", "this pod does not hold the Lease"));
-    const written = this.#annotations.add(change);
+    const written = this.#annotations.add(change, options?.retries);
     this.#sleeper.wake();
     return written;
   }
@@ -275,6 +275,7 @@ class LeaseElection implements Election {
       const remainingMs = this.#term && Math.round(this.#term.remainingMs());
       this.#logger.warn("the Lease can't be reached; retrying", { reason: messageOf(error), remainingMs });
     }
+    this.#annotations.rejectUnretried(error);
     this.#fastFailover.failed();
     return this.#fastFailover.pauseMs(this.observed, this.#candidatePause() / 2);
   }

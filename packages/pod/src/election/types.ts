@@ -69,10 +69,12 @@ export interface Election {
    * Changes the Lease's annotations while this process leads, by a versioned PUT of the whole object. Conflicts caused
    * by others are retried. Resolves once the write is acknowledged. Until then, `change` may be called again with newer
    * annotations. If the outcome is unknown (a timeout), the Lease is read until the outcome is known or the term ends.
-   * Rejects with ElectionError `not-leader` once the term is over.
+   * Rejects with ElectionError `not-leader` once the term is over. With `retries: false`, it also rejects as soon as a
+   * request fails, although the change may have been written.
    */
   annotate(
     change: (annotations: Readonly<Record<string, string>>) => Readonly<Record<string, string | null>>,
+    options?: { readonly retries?: boolean },
   ): Promise<LeaseRecord>;
   /** Promises that no term begins here for `ms`. Replicas use it to let their leader go on while the API is down. */
   yieldFor(ms: number): void;

@@ -160,6 +160,25 @@ test("a leader whose Lease is restored from an older copy rewrites it, and keeps
   expect(pods.flatMap(({ terms }) => terms)).toHaveLength(2);
 });
 
+test("an annotation without retries is given up at the first failed request, and others are not", async () => {
+  const { server, pods, run, leader } = setup(["a"]);
+  await startAll(pods);
+  await run(5_000);
+  const outcomes = {};
+  server.isRefusing = true;
+  for (const [name, retries] of Object.entries({ patient: true, hurried: false }))
+    leader()
+      .election.annotate(() => ({ [name]: "yes" }), { retries })
+      .then(() => "written", String)
+      .then((outcome) => Object.assign(outcomes, { [name]: outcome }));
+  await new Promise(setImmediate);
+  await run(50);
+  expect(outcomes).toEqual({ hurried: expect.stringContaining("Unauthorized") });
+  server.isRefusing = false;
+  await run(5_000);
+  expect([outcomes.patient, server.written.has("hurried")]).toEqual(["written", false]);
+});
+
 test("takeEarly replaces a dead leader within 200 ms, but only on a pod whose rules allow it", async () => {
   const { pods, run, leader, timeUntil } = setup(["a", "b", "c"]);
   await startAll(pods);

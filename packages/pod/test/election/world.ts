@@ -122,6 +122,8 @@ export class LeaseServer {
   /** Every annotation key that was ever written. */
   readonly written = new Set<string>();
   isAway = false;
+  /** As for the token of a deleted pod. */
+  isRefusing = false;
   faultRate = 0;
   readonly #world: World;
   readonly #onTaken: (lease: Lease) => void;
@@ -162,6 +164,7 @@ export class LeaseServer {
   #request<T>(process: Process, apply: () => T): Promise<T> {
     const world = this.#world;
     return new Promise((resolve, reject) => {
+      if (this.isRefusing) return this.#answer(process, () => reject(new Error("Unauthorized")));
       if (this.isAway && world.chance(0.5)) {
         world.at(world.now + 1, () => process.deliver(() => reject(new Error("connection refused"))));
         return;

@@ -144,6 +144,7 @@ export class PodWorker {
     const running = [...this.runtime.containers.values()];
     for (const each of running) end(each);
     await Promise.all([...running.map(({ ended }) => ended), ...this.#inFlight, this.#status.close()]);
+    this.#host.options.onPodEnded?.(this.#pod);
     await this.runtime.close();
   }
 
@@ -316,6 +317,7 @@ export class PodWorker {
     this.#cancelWake?.();
     this.#cancelRefresh?.();
     await Promise.all([...this.#inFlight, this.#status.close()]);
+    this.#host.options.onPodEnded?.(this.#pod);
     await this.runtime.release();
     if (!this.#isObjectGone) await this.#removeObject();
     this.#onGone();

@@ -24,6 +24,8 @@ export interface NetworkPolicies {
    * exist, which means that there are no restrictions.
    */
   fileFor(pod: Pod, address: string): string;
+  /** Call this when the processes of a pod from `fileFor` are gone. Until then it has its rules, even if it is deleted. */
+  ended(pod: Pod): void;
   stop(): void;
 }
 
@@ -40,8 +42,10 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   const files = new PodConfigFiles(dir);
   const file = join(dir, "policies.json");
   const slices = new SliceIndex(() => markDirty());
-  /** The addresses of pods that are about to start, by uid. Used until the pod's status contains the address. */
+  /** The addresses of pods that run or are about to, by uid. Used until the pod's status contains the address. */
   const startingAddresses = new Map<string | undefined, string>();
+  /** Pods that were deleted by force, and still run. A real network does not cut their connections either. */
+  const deletedPods = new Map<string | undefined, Pod>();
   let cancelRefresh: (() => void) | undefined;
   /** The uids of all pods that were considered when the file was written, whether or not a policy selects them. */
   let writtenPodUids: ReadonlySet<string | undefined> = new Set();
@@ -50,7 +54,7 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   const refresh = (): void => {
     cancelRefresh?.();
     cancelRefresh = undefined;
-    const table = policyTable(registry, slices, addressOf);
+    const table = policyTable(registry, slices, addressOf, [...deletedPods.values()]);
     writtenPodUids = new Set(registry.list("pods").flatMap((pod) => (addressOf(pod) ? [pod.metadata.uid] : [])));
     files.replaceAll(new Map(table ? [[file, JSON.stringify(table)]] : []));
   };
@@ -61,7 +65,8 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
   };
   const stops = [
     registry.subscribe("pods", (change) => {
-      if (change.type === "DELETED") startingAddresses.delete(change.object.metadata.uid);
+      const { uid } = change.object.metadata;
+      if (change.type === "DELETED" && startingAddresses.has(uid)) deletedPods.set(uid, change.object);
       if (hasChanged(change, (pod) => policyPod(pod))) markDirty();
     }),
     registry.subscribe("namespaces", (change) => hasChanged(change, ({ metadata }) => metadata?.labels) && markDirty()),
@@ -90,6 +95,10 @@ export function startNetworkPolicies({ registry, dir, clock = systemClock }: Net
       if (isIsolated && !writtenPodUids.has(pod.metadata?.uid)) refresh();
       return file;
     },
+    ended({ metadata }) {
+      startingAddresses.delete(metadata?.uid);
+      if (deletedPods.delete(metadata?.uid)) markDirty();
+    },
     stop() {
       cancelRefresh?.();
       for (const stop of stops) stop();
@@ -108,10 +117,11 @@ function policyTable(
   registry: Pick<Registry, "list">,
   slices: SliceIndex,
   addressOf: (pod: Pod) => string | undefined,
+  deletedPods: readonly Pod[],
 ): PolicyTable | undefined {
   const policies = registry.list(POLICIES_RESOURCE);
   if (policies.length === 0) return undefined;
-  const pods = registry.list("pods").flatMap((pod) => policyPod(pod, addressOf(pod)) ?? []);
+  const pods = [...registry.list("pods"), ...deletedPods].flatMap((pod) => policyPod(pod, addressOf(pod)) ?? []);
   return {
     ...compilePolicies({ policies, pods, namespaces: registry.list("namespaces") }),
     services: serviceEndpoints(registry, slices),
