@@ -305,13 +305,18 @@ class Runner {
     if (!finish || !round.history.some(isAnswered)) return true;
     const { now, access, signal } = this.#options;
     const [startedAt, answersBefore] = [now(), this.answers];
-    let waitsSince = startedAt;
+    let [waitsSince, checkedAt] = [startedAt, startedAt];
     const awaitTick = async (failures: number): Promise<boolean> => {
       const tickMs = this.#workload.isFrequent && failures === 0 ? 0 : FINISH_TICK_MS;
       // While the faults go on, an outage either ends, or ends the drill.
       if (failures === 0 || !this.#isStopping) waitsSince = now();
       await delay(tickMs + backoffMs(failures, access, this.#random.next()));
       if (!this.#mayFinish || round.isVoid || this.#isClockWrong() || signal?.aborted) return false;
+      // A broken service may give slow answers that lead nowhere.
+      if (now() - checkedAt >= FINISH_TIMEOUT_MS) {
+        checkedAt = now();
+        if (this.#check(round) && round.anomalies.length > 0) return false;
+      }
       const since = this.answers - answersBefore > FINISH_ANSWERS ? startedAt : waitsSince;
       if (now() - since < FINISH_TIMEOUT_MS) return true;
       this.cut ??= cutMessage(this.#name, failures > 0 ? [...this.#lastFailures.values()].at(-1) : undefined);

@@ -45,11 +45,12 @@ export function planWatches({ random, operations, value }: Round): RoundPlan<In,
       if (outcome.kind === "done") return outcome.output.events[0]?.[0] ?? 0;
     }
   }
-  /** Returns the revision to resume from; undefined if the service no longer has it. */
+  /** Returns the revision to resume from; undefined if the service no longer has it, or withholds the last events. */
   function* watch(from: number, end: Scope | { until: number }): Script<In, Out, number | undefined> {
     const asksForProgress = operations.includes("progress") && random.chance(PROGRESS_SHARE);
     const outcome = yield { op: asksForProgress ? "progress" : "watch", from, ...end };
     if (outcome.kind !== "done") return outcome.reason === COMPACTED ? undefined : from;
+    if ("until" in end && outcome.output.overdue !== undefined) return undefined;
     return Math.max(from, ...outcome.output.events.map(([revision]) => revision + 1));
   }
   function* writer(): Script<In, Out> {
