@@ -229,6 +229,31 @@ describe("code", () => {
   });
 });
 
+describe("with --manifests on another machine", () => {
+  const manifests = async () => {
+    const dir = tempDir();
+    await writeFile(join(dir, "db.yaml"), JSON.stringify(pods({})));
+    return dir;
+  };
+
+  it("a mapping that is left out is asked for in config.yaml, and found there", async () => {
+    const { supply, all } = await publish(PLACES.imageVariable("s3cr3t-Pw"));
+    const [home, options] = [elsewhere(), { manifests: await manifests() }];
+    await expect(supply(home, options)).rejects.toThrow(
+      `Nothing was run. Map the image acme/db in ${home.configFile}, or give the values with --values FILE.`,
+    );
+    await writeFile(home.configFile, JSON.stringify(all.config));
+    expect((await supply(home, options)).config).toEqual(all.config);
+  });
+
+  it("a setting that is left out is asked for in their package.json", async () => {
+    const { supply } = await publish(PLACES.leaderCommand("s3cr3t-Pw"));
+    await expect(supply(elsewhere(), { manifests: await manifests() })).rejects.toThrow(
+      "Nothing was run. Put the settings into a package.json in the folder of the manifests, or give the values with --values FILE.",
+    );
+  });
+});
+
 it("what Kubernetes and its tools add is not asked for on another machine", async () => {
   const annotations = { "kubectl.kubernetes.io/restartedAt": "2027-01-01T00:00:00Z" };
   const claims = object("StatefulSet", "log", { spec: { volumeClaimTemplates: [{ status: { phase: "Pending" } }] } });

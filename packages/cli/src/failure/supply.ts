@@ -42,20 +42,30 @@ export async function supplyService(
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
   };
   const service = system.service && filling.fill(settings);
+  const lacksService = filling.missing.size > 0;
   // The user's own mappings come first: they know where this machine has its programs.
   const [own, sent] = await Promise.all([home.configFile, join(dir, CONFIG)].map(readClusterConfig));
   const config = filling.fill({ ...harmlessSettings(sent), ...own, images: { ...sent?.images, ...own?.images } });
-  requireValues(
-    filling,
-    record,
-    "Nothing was run. Give the service's own manifests with --manifests PATH, or the values with --values FILE.",
-  );
+  const unmapped = Object.entries(config.images ?? {}).filter(([, program]) => hasPlaceholder(program));
+  const steps = [
+    ...(lacksService ? [serviceStep(manifests !== undefined, hasPlaceholder(objects))] : []),
+    ...unmapped.map(([image]) => `map the image ${oneLine(image)} in ${home.configFile}`),
+  ].join(" and ");
+  const advice = `${steps.charAt(0).toUpperCase()}${steps.slice(1)}, or give the values with --values FILE.`;
+  requireValues(filling, record, `Nothing was run. ${advice}`);
   const reason = whyShared(objects);
   if (reason === undefined) return { system: { ...system, ...(service && { service }) }, objects, config };
   throw usageError(
     `Nothing was run: ${reason}, so the runs would share it with each other and with your service. Give manifests without that: --manifests PATH`,
   );
 }
+
+const hasPlaceholder = (value: unknown): boolean => /<left-out-\d+>/.test(JSON.stringify(value));
+
+const serviceStep = (hasManifests: boolean, lacksObjects: boolean): string =>
+  hasManifests && !lacksObjects
+    ? "put the settings into a package.json in the folder of the manifests"
+    : "give the service's own manifests with --manifests PATH";
 
 /** The settings that may change what a drill finds. A folder has no say in how pods are isolated. */
 export function harmlessSettings(config: ClusterOptions = {}): ClusterOptions {
