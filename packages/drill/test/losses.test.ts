@@ -67,6 +67,9 @@ describe("a read of the keys", () => {
     ],
     ["b=1 b=2 fail read@0", "lost-write", [1, 3], "which left b with 2, but 19 ms later b was missing at db-0."],
     ["b=1 -b read read@1", "lost-write", [1, 3], "which deleted b, but 19 ms later b was still 1 at db-0."],
+    // The read's row says what it should have shown, which only the key's last write explains.
+    ["b=1 b=2 b=3 -b fail read@1", "lost-write", [1, 3, 5], "which set b to 2, but 39 ms later it was still 1"],
+    ["b=1 b=2 b=3 fail read@1 read", "stale-read", [1, 2, 4, 5], "still 1 at db-0, and only a later read showed it."],
     ["b=1 fail read@0 read", "stale-read", [0, 2, 3], "b was missing at db-0, and only a later read showed it."],
   ])("after %s is a %s", (text, kind, shown, words) => {
     const history = historyOf(text);

@@ -171,7 +171,7 @@ function findMissedWrite(wrong: Operation, ofSet: readonly Operation[], history:
       const change = input.changes?.[name];
       return change && ((isGone && change[1] !== null) || matches(change[0], found));
     });
-    if (write) return missedWrite(write, name, read, ofSet.slice(ofSet.indexOf(read) + 1));
+    if (write) return missedWrite(write, name, read, ofSet);
   }
   return undefined;
 }
@@ -204,13 +204,24 @@ function changeText(name: string, [before, after]: Changes[string], found: unkno
   return [`set ${field} to ${fieldText(change.found)}`, `it was still ${fieldText(change.expected)}`];
 }
 
-/** The read was only stale if a later one is right before the key is written again. */
-function missedWrite(write: Operation, name: string, read: Operation, later: readonly Operation[]): Finding {
+/**
+ * The read was only stale if a later one is right before the key is written again. The evidence also has the key's last
+ * write before the read, since the read is compared with what that one has left.
+ */
+function missedWrite(write: Operation, name: string, read: Operation, ofSet: readonly Operation[]): Finding {
   const found = keyIn(read.output?.reply, name);
   const [effect, instead] = changeText(name, write.input.changes?.[name] as Changes[string], found);
   const did = `${write.input.op}${write.output?.revision ? ` at revision ${write.output.revision}` : ""}, which ${effect}`;
+  const between = ofSet.slice(ofSet.indexOf(write) + 1, ofSet.indexOf(read));
+  const operations = [
+    write,
+    ...between.filter((each) => isAnswered(each) && each.input.changes?.[name]).slice(-1),
+    read,
+  ];
+  const later = ofSet.slice(ofSet.indexOf(read) + 1);
   const next = later.find((each) => isRightInspection(each) || each.input.changes?.[name]);
-  if (!next || !isInspection(next)) return lossOf(write, did, read, `${instead} at ${podOf(read)}`, found);
+  if (!next || !isInspection(next))
+    return { ...lossOf(write, did, read, `${instead} at ${podOf(read)}`, found), operations };
   const sentence = `${podOf(write)} acknowledged ${did}, but ${laterText(write, read)} ${instead} at ${podOf(read)}, and only a later read showed it.`;
-  return { kind: "stale-read", sentence, operations: [write, read, next] };
+  return { kind: "stale-read", sentence, operations: [...operations, next] };
 }
