@@ -122,16 +122,13 @@ function factsOf({ cluster, startedAt, durationMs, clients, seed, mix }: DrillRe
 }
 
 function tiles(report: DrillReport): string {
-  const { downtime } = report;
-  const { operations } = tallyOf(report);
+  const { operations, outages } = tallyOf(report);
+  const gapsMs = outages?.longest ? [outages.longest.durationMs] : report.downtime.map(({ maxMs }) => maxMs);
   const facts: readonly (readonly [string, string])[] = [
     ["Acknowledged writes", String(operations.writes)],
     ["Lost", lostCount(report)],
     ["Linearizable", linearizableText(report)],
-    [
-      "Longest without a write",
-      downtime.length === 0 ? "-" : formatMs(Math.max(...downtime.map(({ maxMs }) => maxMs))),
-    ],
+    ["Longest without a write", gapsMs.length === 0 ? "-" : formatMs(Math.max(...gapsMs))],
   ];
   const cells = facts.map(
     ([name, value]) => `<div><dt>${escapeMarkup(name)}</dt><dd>${escapeMarkup(value)}</dd></div>`,

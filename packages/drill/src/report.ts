@@ -193,6 +193,10 @@ function whyInconclusive({ missingClasses = [], undecided = [] }: DrillFacts): s
 export const unreadSentences = (unread: readonly string[]): string[] =>
   unread.length > 0 ? [`${unread.length} keys can't be read back, such as ${unread[0]}.`] : [];
 
+/** Evidence on several keys, as of a split brain, does not say which of them is not linearizable by itself. */
+const keyOfEvidence = (anomalies: readonly Anomaly[] = []): string | undefined =>
+  anomalies.find(({ operations }) => new Set(operations.map(({ key }) => key)).size === 1)?.operations[0]?.key;
+
 /** Checks what must hold in every drill. */
 export function violatedGuarantees(report: DrillFacts): string[] {
   const { lost, unread, isLinearizable, badHistory, faults, gaveUp } = report;
@@ -202,14 +206,17 @@ export function violatedGuarantees(report: DrillFacts): string[] {
   const names = open?.filter(({ kind }) => kind !== "not-linearizable").map(({ kind }) => anomalyName(kind));
   const damage = report.comparison?.unexplained ?? [];
   const found = names?.length ? ` Found: ${names.join(", ")}.` : "";
+  const shownLoss = keyOfEvidence(open?.filter(({ kind }) => kind === "lost-write"));
+  const lostKey = lost.find((key) => key === shownLoss) ?? lost[0];
+  const badKey = keyOfEvidence(open) ?? badHistory[0]?.key;
   return [
     ...(lost.length > 0 && isOpen("lost-write")
       ? [
-          `Acknowledged writes are lost on ${lost.length === 1 ? "the key" : `${lost.length} keys, such as`} ${lost[0]}.`,
+          `Acknowledged writes are lost on ${lost.length === 1 ? "the key" : `${lost.length} keys, such as`} ${lostKey}.`,
         ]
       : []),
     ...unreadSentences(unread),
-    ...(isLinearizable || areAllAccepted ? [] : [`The history of ${badHistory[0]?.key} is not linearizable.${found}`]),
+    ...(isLinearizable || areAllAccepted ? [] : [`The history of ${badKey} is not linearizable.${found}`]),
     ...workloadViolations(report.workloads),
     ...(followsDamage(report) ? damage : []),
     ...(isOpen("unexpected-exit") ? exitAnomalies(report.exits) : []).map(({ sentence }) => sentence),

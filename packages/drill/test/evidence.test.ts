@@ -71,6 +71,38 @@ describe("the report of a stale read", () => {
   });
 });
 
+it("the verdict names the key of the evidence, although another has a shorter bad history", () => {
+  const steps = [
+    ["first", { op: "add" }, 1],
+    ["first", { op: "add" }, 2],
+    ["first", { op: "add" }, 3],
+    ["first", { op: "get" }, 2],
+    ["shorter", { op: "add" }, 1],
+    ["shorter", { op: "get" }, 0],
+  ];
+  const history = steps.map(([key, input, output], n) => ({
+    ...{ client: "c", key, input, output },
+    ...{ calledAt: 2 * n, returnedAt: 2 * n + 1 },
+  }));
+  const report = reportWith(checkHistory(history, counter, new Map()));
+  expect([report.anomalies[0].operations[0].key, report.badHistory[0].key]).toEqual(["first", "shorter"]);
+  expect(verdictOf(report)).toBe("BROKEN: The history of first is not linearizable. Found: stale read.");
+});
+
+it("the verdict's example of a loss is the key of the evidence", () => {
+  const write = { client: "c", key: "shown", input: { op: "add" }, output: 1, calledAt: 1, returnedAt: 2 };
+  const anomalies = [{ kind: "lost-write", count: 2, sentence: "It is gone.", operations: [write] }];
+  expect(reportWith({ lost: ["other", "shown"], anomalies }).broken).toEqual([
+    "Acknowledged writes are lost on 2 keys, such as shown.",
+  ]);
+});
+
+it("the page's longest time without a write includes an outage that no fault explains", () => {
+  const outage = { fromMs: 8000, durationMs: 17_398 };
+  const page = pageOf(reportWith({ outages: { longest: outage, unexplained: outage } }));
+  expect(page).toContain("<dt>Longest without a write</dt><dd>17398 ms</dd>");
+});
+
 describe("a pass", () => {
   it("says what was shown, and what was not tested", () => {
     const report = reportWith({});
