@@ -93,6 +93,30 @@ describe("a read of the keys", () => {
     expect(operations.at(-1).words.answer).toBe("b.version is 7, not 1");
   });
 
+  it("says that a lost key had a lease", () => {
+    const history = historyOf("b=1 fail read@0");
+    history[0].input.changes.b[1].lease = "77";
+    expect(reportOf(history).anomalies[0].sentence).toContain("set b to 1 under a lease that had time left, but");
+  });
+
+  it("gives a wrong TTL in days, and blames no single command of a transaction", () => {
+    const keysWith = (ttl) => ({ a: { value: 5, length: 1, ttl } });
+    const request = {
+      through: "MULTI",
+      commands: [
+        ["GET", "a"],
+        ["INCRBY", "a", 5],
+      ],
+    };
+    const history = [
+      { input: { op: "GET", set: 0, request, expected: ["OK"] }, output: { reply: "OK" } },
+      { input: { op: "inspect", set: 0, expected: [keysWith(4)] }, output: { reply: keysWith(0) } },
+    ].map((each, n) => ({ client: "c0", member: "db-0", key: "k", calledAt: 2 * n, returnedAt: 2 * n + 1, ...each }));
+    expect(reportOf(history).anomalies[0].sentence).toBe(
+      "db-0 answered a read of the keys after 2 commands (MULTI) as no single server would: the TTL of a is none, not 40 days.",
+    );
+  });
+
   it("is still a wrong result in a history of release 0.4.0", () => {
     const history = historyOf("b=1 read@0").map(({ input: { changes: _, ...input }, ...rest }) => ({ ...rest, input }));
     expect(reportOf(history).anomalies).toMatchObject([{ kind: "wrong-result" }]);

@@ -9,6 +9,7 @@ import type { Finding, WorkloadOperation } from "./anomaly.ts";
 import {
   ANY,
   compactText,
+  type Difference,
   differencesOf,
   differencesText,
   fewestDifferences,
@@ -52,6 +53,8 @@ type Operation = WorkloadOperation<CommandInput, CommandOutput>;
 /** The commands before a wrong result, which a maintainer needs to repeat it. */
 const MAX_CAUSES = 5;
 const MAX_REQUEST_LENGTH = 400;
+/** TTLs are multiples of this, so neither the drill's length nor a wrong clock changes them. */
+export const TTL_UNIT_DAYS = 10;
 
 /** The keys that exist, by the reply to a read of all: etcd's pairs, or Redis' values with their lengths. */
 function keysIn(reply: unknown): Record<string, unknown> {
@@ -87,20 +90,38 @@ export function commandText({ op, request }: CommandInput): string {
 
 const valueIn = (content: unknown): unknown => (isObject(content) ? (content.value ?? content) : content);
 
+const commandsIn = (request: unknown): readonly unknown[][] =>
+  isObject(request) && Array.isArray(request.commands) ? request.commands : [];
+
+/** The `op` of several commands is only the one that was drawn first, and need not be to blame. */
+function subjectText({ op, request }: CommandInput): string {
+  const commands = commandsIn(request);
+  if (commands.length < 2 || !isObject(request)) return op;
+  return `${commands.length} commands (${request.through}${request.expire ? ", just after an expiry" : ""})`;
+}
+
+/** The model counts TTLs in units, and has 0 for none. */
+function withTtlInDays(difference: Difference): Difference {
+  const [, owner] = /^(.+)\.ttl$/.exec(difference.path) ?? [];
+  if (!owner) return difference;
+  const inDays = (units: unknown) =>
+    typeof units !== "number" ? units : units === 0 ? "none" : `${units * TTL_UNIT_DAYS} days`;
+  return { path: `the TTL of ${owner}`, expected: inDays(difference.expected), found: inDays(difference.found) };
+}
+
 /** The fields in which a reply is wrong. A key that is missing is one difference, and a reply is named by its command. */
 function wrongFieldsText(operation: Operation): string {
   const { expected, request } = operation.input;
   const reply = operation.output?.reply;
   const isOfKeys = isInspection(operation) && isObject(reply);
   const byKey = isOfKeys ? fewestDifferences(expected.map(keysIn), keysIn(reply)) : [];
-  const commands = isObject(request) && Array.isArray(request.commands) ? (request.commands as unknown[][]) : [];
   const named = (whole: string, n: string): string => {
-    const words = commands[Number(n)];
+    const words = commandsIn(request)[Number(n)];
     return words ? `the reply to command ${Number(n) + 1} (${fieldText(words.join(" "))})` : whole;
   };
   return differencesText(
     byKey.length > 0
-      ? byKey.map((each) => ({ ...each, expected: valueIn(each.expected), found: valueIn(each.found) }))
+      ? byKey.map((each) => withTtlInDays({ ...each, expected: valueIn(each.expected), found: valueIn(each.found) }))
       : fewestDifferences(expected, reply).map((each) => ({
           ...each,
           path: each.path.replace(/^replies\[(\d+)\]/, named),
@@ -142,7 +163,9 @@ function wrongResult(operation: Operation, before: readonly Operation[]): Findin
   const sinceRight = before.slice(before.findLastIndex(isRightInspection) + 1);
   const cause = op === "inspect" ? commands.at(-1) : commands.findLast(({ input }) => input.changes);
   const causes = commands.filter((each) => each === cause || (each.input.changes && sinceRight.includes(each)));
-  const what = isInspection(operation) ? `a read of the keys${cause ? ` after ${cause.input.op}` : ""}` : op;
+  const what = isInspection(operation)
+    ? `a read of the keys${cause ? ` after ${subjectText(cause.input)}` : ""}`
+    : subjectText(operation.input);
   return {
     kind: "wrong-result",
     sentence: `${podOf(operation)} answered ${what} as no single server would: ${wrongFieldsText(operation)}.`,
@@ -191,11 +214,11 @@ function suspectsBefore(read: Operation, ofSet: readonly Operation[], history: r
 
 /** What a command has done to a key, and what a read has shown instead. */
 function changeText(name: string, [before, after]: Changes[string], found: unknown): readonly [string, string] {
-  if (found === null)
-    return [
-      `${before === null ? `set ${name} to` : `left ${name} with`} ${fieldText(valueIn(after))}`,
-      `${name} was missing`,
-    ];
+  if (found === null) {
+    const lease = isObject(after) && after.lease && after.lease !== "0" ? " under a lease that had time left" : "";
+    const did = before === null ? `set ${name} to` : `left ${name} with`;
+    return [`${did} ${fieldText(valueIn(after))}${lease}`, `${name} was missing`];
+  }
   if (after === null) return [`deleted ${name}`, `${name} was still ${fieldText(valueIn(before))}`];
   const change = differencesOf(before, after).find((each) => each.found !== ANY);
   const field = change?.path && change.path !== "value" ? `${name}.${change.path}` : name;
@@ -211,7 +234,7 @@ function changeText(name: string, [before, after]: Changes[string], found: unkno
 function missedWrite(write: Operation, name: string, read: Operation, ofSet: readonly Operation[]): Finding {
   const found = keyIn(read.output?.reply, name);
   const [effect, instead] = changeText(name, write.input.changes?.[name] as Changes[string], found);
-  const did = `${write.input.op}${write.output?.revision ? ` at revision ${write.output.revision}` : ""}, which ${effect}`;
+  const did = `${subjectText(write.input)}${write.output?.revision ? ` at revision ${write.output.revision}` : ""}, which ${effect}`;
   const between = ofSet.slice(ofSet.indexOf(write) + 1, ofSet.indexOf(read));
   const operations = [
     write,

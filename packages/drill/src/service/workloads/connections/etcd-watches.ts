@@ -241,9 +241,11 @@ class WatchStream {
     const found = changeText({ revision: kv.modRevision, key: kv.key, value: isDeletion ? undefined : kv.value });
     const due = this.#dueTo(watch);
     const [at, next] = [due.map(changeText).indexOf(found), due[watch.delivered]];
+    const unasked =
+      kv.modRevision < watch.from ? `from before its start revision ${watch.from}` : "that it had not asked for";
     const [kind, broken] =
       at < 0
-        ? ["invented-event", "sent a watch an event that it had not asked for"]
+        ? ["invented-event", `sent a watch an event ${unasked}`]
         : at < watch.delivered
           ? ["duplicate-event", "sent a watch an event twice"]
           : ["missed-event", "skipped an event of a watch"];

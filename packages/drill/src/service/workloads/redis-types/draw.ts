@@ -1,5 +1,7 @@
 /** What the rows of the model of Redis share. A row makes up a command, applies it, and predicts its reply. */
+
 import type { Random } from "@coracle/sim";
+import { TTL_UNIT_DAYS } from "../../../anomalies/commands.ts";
 import { shuffled } from "../../../plan.ts";
 import type { Prediction } from "../commands.ts";
 
@@ -9,8 +11,7 @@ export type Key = (typeof KEYS)[number];
 export const SCRATCH_KEY = "c";
 export const FIELDS = ["f", "g", "h", "i"];
 
-/** Times to live are multiples of this, so neither the drill's length nor a wrong clock changes them. */
-export const TTL_UNIT_MS = 10 * 86_400_000;
+export const TTL_UNIT_MS = TTL_UNIT_DAYS * 86_400_000;
 
 export interface Keys<Value = unknown> {
   /** An empty value stands for a key that does not exist. */
