@@ -53,6 +53,11 @@ type Operation = WorkloadOperation<CommandInput, CommandOutput>;
 /** The commands before a wrong result, which a maintainer needs to repeat it. */
 const MAX_CAUSES = 5;
 const MAX_REQUEST_LENGTH = 400;
+/** The fields of a reply that another connection has received. */
+const OTHER_CLIENTS: Readonly<Record<string, string>> = {
+  exec: "the transaction of a client that had sent WATCH",
+  blocked: "the reply to a blocked client",
+};
 /** TTLs are multiples of this, so neither the drill's length nor a wrong clock changes them. */
 export const TTL_UNIT_DAYS = 10;
 
@@ -124,7 +129,7 @@ function wrongFieldsText(operation: Operation): string {
       ? byKey.map((each) => withTtlInDays({ ...each, expected: valueIn(each.expected), found: valueIn(each.found) }))
       : fewestDifferences(expected, reply).map((each) => ({
           ...each,
-          path: each.path.replace(/^replies\[(\d+)\]/, named),
+          path: OTHER_CLIENTS[each.path] ?? each.path.replace(/^replies\[(\d+)\]/, named),
         })),
   );
 }

@@ -98,7 +98,12 @@ export class EtcdStage implements Stage {
     const isExplained =
       !(failure instanceof DrillError) || failure.code === "impossible" || EXPLAINED.test(failure.message);
     if (!isExplained)
-      this.dialog.expect({ broken: check.broken, needsRepeat: true }, what, "there", "the end of the stream");
+      this.dialog.expect(
+        { broken: check.broken, needsRepeat: true },
+        "the next message",
+        what,
+        "the end of the stream",
+      );
     throw failure;
   }
 
