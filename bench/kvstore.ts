@@ -19,6 +19,7 @@ import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, memoryBytes, threadCpuMicros } from "./harness/processes.ts";
 import { benchmark, fixed, type Row, spread, table } from "./harness/report.ts";
 import { manyKeysSection } from "./kvstore/many-keys.ts";
+import { ONE_OFF_SCRIPTS, oneOffScriptsSection } from "./kvstore/one-off-scripts.ts";
 import {
   type System,
   startBareGroup,
@@ -80,6 +81,7 @@ function memoryLine(when: string, [valkey, kvstore]: readonly [System, System]):
 }
 
 async function comparison(): Promise<string[]> {
+  if (!STAGES.some(([, workloads]) => workloads.some(({ name }) => isChosen(name, options.only)))) return [];
   const pair = [await startValkey(), await startKvstore("sync")] as const;
   const compared = [...pair, ...(await startBaseline())];
   const others = [await startKvstore("async"), await startBareServer(), await startBareGroup()];
@@ -103,4 +105,8 @@ async function comparison(): Promise<string[]> {
   ];
 }
 
-await benchmark(async () => [...(await withCleanup(comparison)), ...(await manyKeysSection(options.keys))]);
+await benchmark(async () => [
+  ...(await withCleanup(comparison)),
+  ...(isChosen(ONE_OFF_SCRIPTS, options.only) ? await withCleanup(oneOffScriptsSection) : []),
+  ...(await manyKeysSection(options.keys)),
+]);

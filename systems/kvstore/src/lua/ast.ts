@@ -124,7 +124,7 @@ export interface NodeCount {
   readonly max: number;
 }
 
-/** Each program has its own globals, which take as much memory as this many nodes. */
+/** A library's own globals take as much memory as this many nodes. For scripts, it bounds how many are cached. */
 const GLOBALS_NODES = 100;
 
 export const nodeCountUpTo = (max = Number.POSITIVE_INFINITY): NodeCount => ({ count: GLOBALS_NODES, max });

@@ -65,6 +65,8 @@ export class Machine {
     this.#interval = STEPS_PER_CHECK;
     this.#firstBytes = undefined;
     this.#depth = 0;
+    this.line = 0;
+    this.isCalledByPcall = false;
     this.random = Math.floor(Math.random() * 2 ** 32);
     this.json = JSON_DEFAULTS;
   }

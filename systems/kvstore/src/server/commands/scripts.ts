@@ -114,7 +114,7 @@ type Handler = (session: Session, args: Args, context: ExecutionContext) => Repl
  * before its first call, and those that only read or remove must run even if the disk is full.
  */
 const load: Handler = ({ server: { scripts, metadata } }, args, context) => {
-  const script = scripts.add(at(args, 1));
+  const script = scripts.load(at(args, 1));
   if (script instanceof ReplyError) return script;
   const changes = metadata.acceptsScripts ? changesToLoad(context.space.parts, script, scripts.recent) : [];
   return { reply: script.sha, operations: metadata.changeNow("scripts", changes, context) };

@@ -7,35 +7,77 @@ import { MAX_NODES } from "../../lua/ast.ts";
 import { LuaError } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import type { ReadablePartsTable } from "../../store/keyspace.ts";
+import { ScriptEnvironment } from "./environment.ts";
 import { loadedSource } from "./loaded.ts";
 import { Script, shaOf } from "./script.ts";
 import { shebangOf } from "./shebang.ts";
 
 const MAX_BYTES = 64 * 1024 * 1024;
+/** Some applications put values into a script's text. Redis and Valkey keep as many of the scripts from EVAL. */
+const MAX_ONE_OFFS = 500;
+/** Of the others only the source is kept. Their code would outlive V8's young generation, and pile up as garbage. */
+const MAX_COMPILED_ONE_OFFS = 32;
+const MAX_UNCOMPILED_SHARE = 1 / 4;
+
+type Listed = Pick<Script, "sha" | "source" | "nodes">;
+
+/** Scripts by checksum, in the order in which they were added. */
+class ScriptList<T extends Listed = Script> {
+  readonly bySha = new Map<string, T>();
+  #sizeBytes = 0;
+  #astNodes = 0;
+
+  /** Of the cache's limits, in bytes or in nodes, whichever is higher. */
+  get share(): number {
+    return Math.max(this.#sizeBytes / MAX_BYTES, this.#astNodes / MAX_NODES);
+  }
+
+  get oldest(): T {
+    return this.bySha.values().next().value as T;
+  }
+
+  add(script: T): void {
+    this.bySha.set(script.sha, script);
+    this.#sizeBytes += script.source.length;
+    this.#astNodes += script.nodes;
+  }
+
+  delete(script: T): void {
+    if (!this.bySha.delete(script.sha)) return;
+    this.#sizeBytes -= script.source.length;
+    this.#astNodes -= script.nodes;
+  }
+}
 
 export class ScriptCache {
+  #environment: ScriptEnvironment | undefined;
   /** The most recently used script comes last. */
-  readonly #scripts = new Map<string, Script>();
+  #scripts = new ScriptList();
+  /** Those of `#scripts` that were neither loaded nor called again. */
+  #oneOffs = new ScriptList();
+  /** Older one-offs, which are not among `#scripts`. */
+  #uncompiled = new ScriptList<Listed>();
   /** The last of `#scripts`. Clients often send one script many times, and comparing it costs less than its SHA-1. */
   #latest: Script | undefined;
   /** The sources from the last primary, by checksum. They are compiled when they are called. */
   #inherited = new Map<string, Buffer>();
-  #sizeBytes = 0;
-  #astNodes = 0;
 
   get count(): number {
-    return this.#scripts.size;
+    return this.#scripts.bySha.size + this.#uncompiled.bySha.size;
   }
 
   /** The most recently used script comes first. */
   get recent(): readonly Script[] {
-    return [...this.#scripts.values()].reverse();
+    return [...this.#scripts.bySha.values()].reverse();
   }
 
-  recentSources(maxBytes: number): readonly Buffer[] {
-    const unused = [...this.#inherited].filter(([sha]) => !this.#scripts.has(sha)).map(([, source]) => source);
+  /** `isCompiledOnly` leaves out the older one-offs, and inherited scripts that were not called. */
+  recentSources(maxBytes: number, isCompiledOnly = false): readonly Buffer[] {
+    const oneOffs = isCompiledOnly ? [] : [...this.#uncompiled.bySha.values()].reverse();
+    const inherited = isCompiledOnly ? [] : [...this.#inherited];
+    const unused = inherited.filter(([sha]) => !this.isCached(sha)).map(([, source]) => source);
     let sizeBytes = 0;
-    return [...this.recent.map(({ source }) => source), ...unused].filter(({ length }) => {
+    return [...[...this.recent, ...oneOffs].map(({ source }) => source), ...unused].filter(({ length }) => {
       const fits = sizeBytes + length <= maxBytes;
       if (fits) sizeBytes += length;
       return fits;
@@ -47,34 +89,57 @@ export class ScriptCache {
   }
 
   isCached(sha: string): boolean {
-    return this.#scripts.has(sha);
+    return this.#scripts.bySha.has(sha) || this.#uncompiled.bySha.has(sha);
   }
 
   has(word: string, parts: ReadablePartsTable): boolean {
     const sha = word.toLowerCase();
-    return this.#scripts.has(sha) || this.#inherited.has(sha) || loadedSource(parts, sha) !== undefined;
+    return this.isCached(sha) || this.#inherited.has(sha) || loadedSource(parts, sha) !== undefined;
   }
 
   find(word: string, parts: ReadablePartsTable): Script | undefined {
     const sha = word.toLowerCase();
-    return this.#getAndTouch(sha) ?? this.#compileStored(this.#inherited.get(sha) ?? loadedSource(parts, sha));
+    return (
+      this.#getAndTouch(sha) ??
+      this.#compileStored(
+        this.#uncompiled.bySha.get(sha)?.source ?? this.#inherited.get(sha) ?? loadedSource(parts, sha),
+      )
+    );
   }
 
   /** Returns the cached script, or compiles it. Returns an error if the source does not compile. */
-  add(source: Buffer, maxNodes = MAX_NODES): Script | ReplyError {
-    if (this.#latest?.source.equals(source)) return this.#latest;
-    const sha = shaOf(source);
+  add(source: Buffer): Script | ReplyError {
+    return this.#add(source, MAX_NODES, true);
+  }
+
+  /** Like `add`, for a script that will be called by its checksum. */
+  load(source: Buffer): Script | ReplyError {
+    return this.#add(source, MAX_NODES, false);
+  }
+
+  clear(): void {
+    this.#scripts = new ScriptList();
+    this.#oneOffs = new ScriptList();
+    this.#uncompiled = new ScriptList();
+    this.#inherited.clear();
+    this.#latest = undefined;
+  }
+
+  #add(source: Buffer, maxNodes: number, isOneOff: boolean): Script | ReplyError {
+    const sha = this.#latest?.source.equals(source) ? this.#latest.sha : shaOf(source);
     const known = this.#getAndTouch(sha);
     if (known) return known;
     const shebang = shebangOf(source.toString("latin1"));
     if (shebang instanceof ReplyError) return shebang;
     try {
-      const script = new Script(source, sha, shebang, maxNodes);
-      this.#scripts.set(sha, script);
+      this.#environment ??= new ScriptEnvironment();
+      const script = new Script(this.#environment, source, sha, shebang, maxNodes);
+      this.#scripts.add(script);
+      const uncompiled = this.#uncompiled.bySha.get(sha);
+      if (uncompiled) this.#uncompiled.delete(uncompiled);
+      else if (isOneOff) this.#oneOffs.add(script);
       this.#latest = script;
-      this.#sizeBytes += script.source.length;
-      this.#astNodes += script.nodes;
-      this.#evictOldest();
+      this.#evict();
       return script;
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
@@ -82,35 +147,42 @@ export class ScriptCache {
     }
   }
 
-  clear(): void {
-    this.#scripts.clear();
-    this.#inherited.clear();
-    this.#latest = undefined;
-    this.#sizeBytes = 0;
-    this.#astNodes = 0;
-  }
-
   #getAndTouch(sha: string): Script | undefined {
-    const script = this.#scripts.get(sha);
-    if (!script || script === this.#latest) return script;
-    this.#scripts.delete(sha);
-    this.#scripts.set(sha, script);
+    const script = this.#scripts.bySha.get(sha);
+    if (!script) return undefined;
+    this.#oneOffs.delete(script);
+    if (script === this.#latest) return script;
+    this.#scripts.delete(script);
+    this.#scripts.add(script);
     this.#latest = script;
     return script;
   }
 
   /** Applies no size limit, since an earlier version without one may have stored the script. */
   #compileStored(source: Buffer | undefined): Script | undefined {
-    const script = source && this.add(source, Number.POSITIVE_INFINITY);
+    const script = source && this.#add(source, Number.POSITIVE_INFINITY, false);
     return script instanceof Script ? script : undefined;
   }
 
-  #evictOldest(): void {
-    for (const script of this.#scripts.values()) {
-      if (this.#scripts.size === 1 || (this.#sizeBytes <= MAX_BYTES && this.#astNodes <= MAX_NODES)) return;
-      this.#scripts.delete(script.sha);
-      this.#sizeBytes -= script.source.length;
-      this.#astNodes -= script.nodes;
+  #evict(): void {
+    if (this.#oneOffs.bySha.size > MAX_COMPILED_ONE_OFFS) this.#dropCode(this.#oneOffs.oldest);
+    while (this.#scripts.share > 1 && this.#scripts.bySha.size > 1) {
+      // If one-offs always went first, a cache full of old scripts would keep no new one until its second call.
+      const isFlooded = this.#oneOffs.share > 0.5 && this.#oneOffs.oldest !== this.#latest;
+      this.#forget((isFlooded ? this.#oneOffs : this.#scripts).oldest);
     }
+    const uncompiled = this.#uncompiled;
+    while (uncompiled.bySha.size + this.#oneOffs.bySha.size > MAX_ONE_OFFS || uncompiled.share > MAX_UNCOMPILED_SHARE)
+      uncompiled.delete(uncompiled.oldest);
+  }
+
+  #dropCode(script: Script): void {
+    this.#forget(script);
+    this.#uncompiled.add({ sha: script.sha, source: script.source, nodes: 0 });
+  }
+
+  #forget(script: Script): void {
+    this.#scripts.delete(script);
+    this.#oneOffs.delete(script);
   }
 }

@@ -5,6 +5,7 @@ import { allowMemory } from "../../lua/machine.ts";
 import type { Value } from "../../lua/values.ts";
 import { ReplyError } from "../../reply.ts";
 import { toReply } from "./convert.ts";
+import { ScriptEnvironment } from "./environment.ts";
 import { FunctionLibrary, type LibraryFunction } from "./function-library.ts";
 import type { ScriptHost } from "./library.ts";
 import type { Result } from "./program.ts";
@@ -41,7 +42,8 @@ function run(): Result {
   const source = Buffer.from(job.source, "latin1");
   const [keys, args] = [job.keys, job.args].map((words) => words.map((word) => Buffer.from(word, "latin1")));
   const words = { keys: keys ?? [], args: args ?? [], host, timeMs: Number.POSITIVE_INFINITY };
-  if (job.callee === undefined) return new Script(source, shaOf(source), shebangOf(job.source) as Shebang).run(words);
+  if (job.callee === undefined)
+    return new Script(new ScriptEnvironment(), source, shaOf(source), shebangOf(job.source) as Shebang).run(words);
   const library = new FunctionLibrary(source);
   return library.run(library.functions.get(job.callee) as LibraryFunction, words);
 }

@@ -27,7 +27,7 @@ export type Readiness = "ready" | "waiting" | "unavailable" | "silent";
 
 export interface TunnelsOptions {
   readonly forwarding: MemberLog["forwarding"];
-  readonly scripts: Pick<ScriptCache, "recentSources" | "inherit" | "add">;
+  readonly scripts: Pick<ScriptCache, "recentSources" | "inherit" | "load">;
   readonly onStream: TunnelEnds["onStream"];
   readiness(): Readiness;
 }
@@ -54,7 +54,7 @@ export class Tunnels {
    */
   async warmUp(member: string): Promise<void> {
     const deadline = performance.now() + MAX_COMPILE_MS;
-    for (const source of this.#options.scripts.recentSources(MAX_SCRIPT_BYTES)) {
+    for (const source of this.#options.scripts.recentSources(MAX_SCRIPT_BYTES, true)) {
       const leftMs = Math.floor(deadline - performance.now());
       if (leftMs <= 0 || !(await this.#request(member, [Buffer.of(COMPILE), source], leftMs).catch(() => false)))
         return;
@@ -85,7 +85,7 @@ export class Tunnels {
     const [id, payload] = [request.subarray(1, PAYLOAD_AT), request.subarray(PAYLOAD_AT)];
     if (kind === ASK) return Buffer.from(this.#isClosed ? "unavailable" : this.#options.readiness());
     if (kind === COMPILE) {
-      this.#options.scripts.add(request.subarray(1));
+      this.#options.scripts.load(request.subarray(1));
       return EMPTY;
     }
     if (kind === STORM) {
