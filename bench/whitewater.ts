@@ -5,7 +5,8 @@
  *     npm run bench -- whitewater [--rounds 3] [--seconds 3] [--kills 5] [--clients 1,16,100,1000]
  *         [--wide] [--large 200000] [--only etcd]
  *
- * If `KUBE_APISERVER=` names that program, or it is on the PATH, writes through it are measured too.
+ * If `KUBE_APISERVER=` names that program, or it is on the PATH, writes through it are measured too. `BASELINE=FOLDER`
+ * adds the whitewater of another checkout.
  */
 
 import { execFileSync } from "node:child_process";
@@ -19,7 +20,7 @@ import { timeFailover } from "./whitewater/failover.ts";
 import { apiServerVersion, type Create, createConfigMaps, startApiServer } from "./whitewater/kube-apiserver.ts";
 import { LARGE_HEAD, large } from "./whitewater/large.js";
 import { fill, type LoadResult, load, PUT, putOf, RANGE, rangeOf, VALUE } from "./whitewater/load.js";
-import { type System, startEtcd, startWhitewater } from "./whitewater/servers.js";
+import { type System, startBaseline, startEtcd, startWhitewater } from "./whitewater/servers.js";
 import { watched } from "./whitewater/watchers.js";
 
 const options = parseOptions({
@@ -115,7 +116,7 @@ const etcdVersion = execFileSync("etcd", ["--version"], { encoding: "utf8" }).sp
 
 await benchmark(async () => {
   const systems: System[] = [];
-  if (options.only !== "etcd") systems.push(await startWhitewater());
+  if (options.only !== "etcd") systems.push(await startWhitewater(), ...(await startBaseline()));
   if (options.only !== "whitewater") systems.push(await startEtcd());
   const memoryNow = (when: string): Row =>
     memoryRow(

@@ -9,13 +9,19 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { tempDir } from "../harness/cleanup.ts";
 import { timed } from "../harness/measure.ts";
+import { memoryRow } from "../harness/memory.ts";
 import type { Row } from "../harness/report.ts";
 import { fill, putOf, putOnce } from "./load.js";
 import { endpointsOf, type System, V3 } from "./servers.js";
 
 const FILLERS = 300;
+/** How long after the compaction the memory is read. */
+const SETTLE_MS = 30_000;
+/** The work that a request causes afterwards counts too. */
+const AFTERWARDS_MS = 1500;
+const BETWEEN_MS = 500;
 const execute = promisify(execFile);
-export const LARGE_HEAD = ["", "took s", "longest without a write ms", "elections"];
+export const LARGE_HEAD = ["", "took s", "longest without a write ms", "elections", "then MiB of a member"];
 
 interface Writing {
   /** The longest time between two acknowledged writes since the last call. */
@@ -67,19 +73,20 @@ export async function large(system: System, keys: number): Promise<Row[]> {
     ["snapshot save", () => etcdctl([one], "snapshot", "save", join(tempDir(), "snapshot.db"))],
     ["del all", () => etcdctl([one], "del", "large/", "--prefix")],
     ["compact", async () => etcdctl([one], "compact", String((await status()).header.revision))],
+    [`until ${SETTLE_MS / 1000} s after it`, () => sleep(SETTLE_MS - BETWEEN_MS - 2 * AFTERWARDS_MS)],
   ];
   const writing = startWriting(system);
   const rows: Row[] = [];
   for (const [what, run] of requests) {
-    await sleep(500);
+    await sleep(BETWEEN_MS);
     const { raftTerm } = await status();
     writing.gapMs();
     const { seconds } = await timed(run);
-    // Include the work that the request causes afterwards.
-    await sleep(1500);
+    await sleep(AFTERWARDS_MS);
+    const [, memory = ""] = memoryRow(what, [system.pids()]);
     const gapMs = writing.gapMs();
     const elections = (await status()).raftTerm - raftTerm;
-    rows.push([`${what}, ${system.name}`, seconds.toFixed(1), Math.round(gapMs), elections]);
+    rows.push([`${what}, ${system.name}`, seconds.toFixed(1), Math.round(gapMs), elections, memory]);
     console.error(rows.at(-1)?.join(" "));
   }
   await writing.stop();

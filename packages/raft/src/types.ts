@@ -174,9 +174,9 @@ export interface RaftMember extends OpenRaft {
   readonly log: CommittedLog;
   /**
    * Writes a snapshot now, and drops the log up to it, except what a member that catches up still needs. Rejects with
-   * `failed`. Since 0.4.0.
+   * `failed`. Since 0.4.0. With `keepsTail`, since 0.5.0, it keeps what any other snapshot would, also for a reader.
    */
-  compactLog?(): Promise<void>;
+  compactLog?(options?: { readonly keepsTail?: boolean }): Promise<void>;
   /**
    * Begins a history at the end of the leader's log. Its id must be random. Resolves once it is applied here. Rejects like
    * `changeMembers`, and with `invalid` if the leader's release names no histories. Since 0.5.0.

@@ -41,6 +41,16 @@ it("compaction keeps what a reader needs, up to catchUpEntries", async () => {
   expect(raft.log.read(start, 1 << 20)).toBeUndefined();
 });
 
+it("compactLog keeps what a reader needs only with keepsTail", async () => {
+  const { raft, start } = await loneMember({ retainEntries: 1 });
+  raft.log.keepAfter(start.index);
+  for (const text of ["a", "b", "c"]) await raft.propose(Buffer.from(text));
+  await raft.compactLog({ keepsTail: true });
+  expect(raft.log.read(start, 1000)).toHaveLength(3);
+  await raft.compactLog();
+  expect(raft.log.read(start, 1000)).toBeUndefined();
+});
+
 it("the hold follows a reader with a delay, and ends when the reader is gone", () => {
   let nowMs = 0;
   const reader = new LogReader({ base: { index: 0 } }, {}, () => nowMs);

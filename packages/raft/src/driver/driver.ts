@@ -202,8 +202,8 @@ export class RaftDriver implements RaftMember {
     return this.#calls.transfer(to, signal);
   }
 
-  compactLog(): Promise<void> {
-    return this.#snapshotter.writeNow(0);
+  compactLog({ keepsTail = false } = {}): Promise<void> {
+    return this.#snapshotter.writeNow(keepsTail ? undefined : 0);
   }
 
   accept(socket: Duplex, head: Uint8Array): void {

@@ -48,6 +48,7 @@ import type { OwnPod } from "./identity.ts";
 import { KEEP_LOG, keepLogOnAllMembers } from "./keep-log.ts";
 import type { PeerAuth } from "./peer-auth.ts";
 import { progressInterval } from "./progress-interval.ts";
+import { releaseFreedMemory } from "./release-memory.ts";
 import { mibToBytes, type ServerSettings } from "./settings.ts";
 import { beginRestoredHistory } from "./witness.ts";
 
@@ -211,6 +212,7 @@ export async function startMember(options: MemberOptions): Promise<WhitewaterMem
   ownPort = etcd.port;
   disk.start(raft);
   reconciler.start();
+  releaseFreedMemory({ store, raft, logger, signal: stopped.signal });
   peerAuth?.follow(raft);
   return {
     raft,

@@ -4,12 +4,14 @@ import { runInSlices, type Steps } from "./steps.ts";
 
 export class Reclaimer {
   readonly #state: () => State;
+  readonly #onDone: () => void;
   #done: Promise<void> | void = undefined;
   #isRunning = false;
   #needsPass = false;
 
-  constructor(state: () => State) {
+  constructor(state: () => State, onDone: () => void) {
     this.#state = state;
+    this.#onDone = onDone;
   }
 
   get isRunning(): boolean {
@@ -37,5 +39,6 @@ export class Reclaimer {
       }
     }
     this.#isRunning = false;
+    this.#onDone();
   }
 }

@@ -42,6 +42,7 @@ class ReplicatedStore implements Store {
   readonly #options: StoreOptions;
   readonly #listeners = new Set<StoreListener>();
   readonly #accountListeners = new Set<AccountEvents>();
+  readonly #freedListeners = new Set<() => void>();
   readonly #events: Events = {
     granted: (lease) => this.#notify((listener) => listener.granted(lease)),
     renewed: (lease) => this.#notify((listener) => listener.renewed(lease)),
@@ -59,7 +60,10 @@ class ReplicatedStore implements Store {
       ),
     retire: (keys) => this.#retire(keys),
   };
-  readonly #reclaimer = new Reclaimer(() => this.#state);
+  readonly #reclaimer = new Reclaimer(
+    () => this.#state,
+    () => this.#notifyFreed(),
+  );
   readonly #countTurn = () => void this.#applyTurns++;
   #applyTurns = 0;
   #state: State = emptyState();
@@ -192,6 +196,7 @@ class ReplicatedStore implements Store {
     this.#loading = undefined;
     this.#applied = index;
     this.#notify((listener) => listener.restored());
+    this.#notifyFreed();
     // Snapshots don't contain tokens, so clients must sign in again, as when a member of etcd restarts.
     this.#events.signedOut();
     this.#events.permissionsChanged();
@@ -273,6 +278,11 @@ class ReplicatedStore implements Store {
     return () => this.#accountListeners.delete(listener);
   }
 
+  subscribeToFreed(listener: () => void): () => void {
+    this.#freedListeners.add(listener);
+    return () => this.#freedListeners.delete(listener);
+  }
+
   /** Throws Refused while the keys are not there. */
   get #loadedState(): State {
     if (this.isLoading) throw new Refused("loading");
@@ -303,6 +313,10 @@ class ReplicatedStore implements Store {
 
   #notify(emit: (listener: StoreListener) => void): void {
     for (const listener of this.#listeners) emit(listener);
+  }
+
+  #notifyFreed(): void {
+    for (const listener of this.#freedListeners) listener();
   }
 
   #notifyAccountListeners(emit: (listener: AccountEvents) => void): void {
@@ -337,6 +351,7 @@ class ReplicatedStore implements Store {
         this.#endLoading();
         this.massChanges.noteRestore(index, keysBefore, this.liveKeys);
         this.#notify((listener) => listener.restored(true));
+        this.#notifyFreed();
       } else if (this.liveKeys < keysBefore) this.massChanges.noteDeletion(index, command, keysBefore, this.liveKeys);
       const committed = this.#state.keys.commit();
       if (committed.length <= STEP_KEYS) for (const version of committed) changed.push(version);

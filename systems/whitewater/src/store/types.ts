@@ -92,4 +92,6 @@ export interface Store extends StateMachine {
   subscribe(listener: StoreListener): () => void;
   /** After a compaction, the memory of old revisions is freed in small steps. Resolves when that is done. */
   waitForReclaim(): Promise<void>;
+  /** Calls the listener when a compaction or a restore has added to `freed`. Returns a function that unsubscribes. */
+  subscribeToFreed(listener: () => void): () => void;
 }
