@@ -1,11 +1,12 @@
 /**
  * Writes to members that each have a CPU quota: kvstore beside Valkey, whitewater beside etcd, and mojave.
  *
- *     npm run bench -- busy-node [--cores 0.1,0.5] [--only kvstore] [--phases patient,timeouts,switchover]
+ *     npm run bench -- busy-node [--cores 0.1,0.5] [--only kvstore] [--phases patient,timeouts,switchover,warm]
  *         [--clients 200] [--seconds 30]
  *
- * The phases follow each other on members that have just started. `--only` is a pattern for the systems' names. Needs
- * the right to make cgroups. `BASELINE=FOLDER` adds the systems of another checkout.
+ * The phases follow each other on members that have just started. Before `warm`, they work for a while without their
+ * quota. `--only` is a pattern for the systems' names. Needs the right to make cgroups. `BASELINE=FOLDER` adds
+ * the systems of another checkout.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { limitCpu, root } from "@coracle/testing";
@@ -18,7 +19,13 @@ import { parseOptions } from "./harness/options.ts";
 import { cpuSeconds, threadCpuMicros } from "./harness/processes.ts";
 import { benchmark, fixed, percent, type Row, table } from "./harness/report.ts";
 
-const TIMEOUTS_MS: Record<string, number> = { patient: Number.POSITIVE_INFINITY, timeouts: 1000, switchover: 1000 };
+const TIMEOUTS_MS: Record<string, number> = {
+  patient: Number.POSITIVE_INFINITY,
+  timeouts: 1000,
+  switchover: 1000,
+  warm: Number.POSITIVE_INFINITY,
+};
+const WARM_UP_SECONDS = 15;
 const SWITCHOVER_AFTER_MS = 3000;
 const HEAD = [
   "",
@@ -58,6 +65,16 @@ function trackBusiest(pids: readonly number[]) {
   return () => pids.map((pid, i) => since(pid, starts[i])).reduce((a, b) => (a.micros > b.micros ? a : b));
 }
 
+/** Returns a function that lifts the quotas. */
+function limitEach({ pids }: Contender, cores: number): () => void {
+  const quotas = pids.map((pid) => limitCpu(cores, pid));
+  const lift = (): void => {
+    for (const quota of quotas) quota[Symbol.dispose]();
+  };
+  defer(lift);
+  return lift;
+}
+
 async function trySwitchover(contender: Contender): Promise<string> {
   try {
     await sleep(SWITCHOVER_AFTER_MS).then(contender.switchover);
@@ -92,14 +109,18 @@ await benchmark(async () => {
     for (const [name, start] of chosen)
       await withCleanup(async () => {
         const contender = await start();
-        for (const pid of contender.pids) {
-          const quota = limitCpu(cores, pid);
-          defer(() => quota[Symbol.dispose]());
+        let liftQuotas = limitEach(contender, cores);
+        for (const phase of options.phases.split(",")) {
+          if (phase === "warm") {
+            liftQuotas();
+            await runClients(contender.connect, { clients, seconds: WARM_UP_SECONDS, timeoutMs: Infinity });
+            liftQuotas = limitEach(contender, cores);
+          }
+          rows.push(await runPhase(name, contender, cores, phase));
         }
-        for (const phase of options.phases.split(",")) rows.push(await runPhase(name, contender, cores, phase));
       });
   return [
-    `Three members (two of mojave), each with its own quota and no warm-up. ${clients} clients have one write under way each, for ${seconds} s in a phase; at kvstore and Valkey, half of them a script of two lines. Patient clients wait. The others give up after a second, and connect again.`,
+    `Three members (two of mojave), each with its own quota. They begin cold; before the phase "warm", whose clients are patient, they work for ${WARM_UP_SECONDS} s without a quota. ${clients} clients have one write under way each, for ${seconds} s in a phase; at kvstore and Valkey, half of them a script of two lines. Patient clients wait. The others give up after a second, and connect again.`,
     "Valkey runs with `appendfsync always`, and does not wait for its replicas. CPU time is that of the busiest member, with the share of its main thread.",
     table(HEAD, rows),
   ];

@@ -19,7 +19,12 @@ export type Growth = "1" | "log n" | "n" | "n log n" | "n²";
 export const MAX_RATIO = 10;
 
 /** For a server in Node.js. V8 then compiles within one batch, instead of adding its time to many on another thread. */
-export const STEADY_NODE_FLAGS = ["--no-concurrent-recompilation", "--no-concurrent-osr"];
+export const STEADY_NODE_FLAGS = [
+  "--no-concurrent-recompilation",
+  "--no-concurrent-osr",
+  // V8's default. Without the flag, a member on a busy machine would optimize later.
+  ...(process.versions.node.startsWith("20.") ? [] : ["--invocation-count-for-turbofan=3000"]),
+];
 
 export interface Server {
   readonly pid: number;

@@ -7,14 +7,15 @@ import { setFlagsFromString } from "node:v8";
 const IS_NODE_20 = process.versions.node.startsWith("20.");
 /** Node.js 20 counts the bytecode that a function has run. Later versions count calls, and have a cheaper tier before. */
 const THRESHOLD = IS_NODE_20
-  ? { flag: "--interrupt-budget", soon: 16_000, usual: 67_584, late: 400_000 }
-  : { flag: "--invocation-count-for-turbofan", soon: 3000, usual: 3000, late: 18_000 };
+  ? { flag: "--interrupt-budget", soon: 16_000, usual: 67_584, late: 400_000, starved: 0 }
+  : { flag: "--invocation-count-for-turbofan", soon: 3000, usual: 3000, late: 18_000, starved: 60_000 };
 
 const holders = new Set<object>();
 let [unheld, current] = [THRESHOLD.usual, THRESHOLD.usual];
+let isPostponed = false;
 
 function update(): void {
-  const wanted = holders.size > 0 ? THRESHOLD.late : unheld;
+  const wanted = Math.max(holders.size > 0 ? THRESHOLD.late : unheld, isPostponed ? THRESHOLD.starved : 0);
   if (wanted === current || process.execArgv.some((flag) => flag.startsWith(`${THRESHOLD.flag}=`))) return;
   current = wanted;
   setFlagsFromString(`${THRESHOLD.flag}=${wanted}`);
@@ -30,6 +31,15 @@ export function optimizeSooner(): void {
 export function holdBackCompiler(holder: object, isHeld: boolean): void {
   if (isHeld) holders.add(holder);
   else holders.delete(holder);
+  update();
+}
+
+/**
+ * While a process is starved, it makes do with the cheaper tier, which gives most of the speed for a fifth of the work.
+ * Node.js 20 lacks that tier and would stay slow, so nothing changes there.
+ */
+export function postponeCompiler(isStarved: boolean): void {
+  isPostponed = isStarved;
   update();
 }
 

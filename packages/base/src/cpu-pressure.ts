@@ -29,15 +29,17 @@ export const isStarvedSinceStart = (): boolean => (cpuWaitMs() ?? 0) >= STARVED_
 export class CpuPressure {
   #samples: { readonly atMs: number; readonly waitMs: number }[] = [];
 
-  /** Samples this process until the signal aborts. Does not keep it alive. */
-  watch(signal: AbortSignal): void {
+  /** Samples this process until the signal aborts. Does not keep it alive. `onChange` follows `isStarved`. */
+  watch(signal: AbortSignal, onChange: (isStarved: boolean) => void = () => {}): void {
     const sample = (): void => {
-      const waitMs = cpuWaitMs();
+      const [waitMs, wasStarved] = [cpuWaitMs(), this.isStarved];
       if (waitMs !== undefined) this.record(performance.now(), waitMs);
+      if (this.isStarved !== wasStarved) onChange(!wasStarved);
     };
     const timer = setInterval(sample, SAMPLE_MS).unref();
     signal.addEventListener("abort", () => {
       clearInterval(timer);
+      if (this.isStarved) onChange(false);
       this.#samples = [];
     });
   }

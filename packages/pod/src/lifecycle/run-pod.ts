@@ -9,6 +9,7 @@
  */
 import { defined } from "@coracle/base";
 import { pause } from "@coracle/base/async";
+import { postponeCompiler } from "@coracle/base/compiler";
 import { cpuPressure } from "@coracle/base/cpu-pressure";
 import { withDeadline } from "../deadline.ts";
 import { messageOf, PodError } from "../errors.ts";
@@ -64,7 +65,7 @@ class Pod implements PodRuntime {
     this.#isStarted = true;
     if (this.signal.aborted) return;
     this.#options.health?.hold(undefined);
-    cpuPressure.watch(this.signal);
+    cpuPressure.watch(this.signal, postponeCompiler);
   }
 
   supervise(name: string, task: (signal: AbortSignal) => Promise<void>): void {
