@@ -1,5 +1,7 @@
+import { ManualClock } from "@coracle/testing";
 import { describe, expect, it } from "vitest";
 import { type History, judge, NO_HISTORY, type Round, verdictOf } from "../src/slow-members/judge.ts";
+import { LatencyMonitor } from "../src/slow-members/monitor.ts";
 
 /** Members a, b, c and so on, of which a leads. Links are named like `ab`, and take 1 ms unless given. */
 function round(syncs: number[], links: Record<string, number> = {}, lags: number[] = []): Round {
@@ -30,6 +32,31 @@ it.each<[string, Round, string[]]>([
 ])("who is slow, given %s", (_, each, expected) => {
   const findings = [...each.reports.keys()].flatMap((id) => after(10, each, NO_HISTORY, id).finding ?? []);
   expect(findings.map(({ id, cause }) => `${id} ${cause}`)).toEqual(expected);
+});
+
+it.each([
+  { ownMs: 90, isFlushing: true, state: "fast" },
+  { ownMs: 400, isFlushing: true, state: "slow" },
+  { ownMs: 90, isFlushing: false, state: "slow" },
+])("if flushes delayed all syncs to 90 ms, one of $ownMs ms is $state (flushing: $isFlushing)", (row) => {
+  const clock = new ManualClock();
+  const ids = ["a", "b", "c"];
+  const isShared = (): boolean => clock.now() - startedAt < 10_000;
+  const startedAt = clock.now();
+  const monitors: LatencyMonitor[] = ids.map(
+    (id) =>
+      new LatencyMonitor({
+        id,
+        clock,
+        group: () => ({ members: ids, leader: "a", lastIndex: clock.now() }),
+        sync: (done) => clock.after(isShared() ? 90 : id === "a" ? row.ownMs : 1, () => done(true)),
+        ping: (peer, own, done) => done(monitors[ids.indexOf(peer)].answer(id, own)),
+        busyWritingMs: () => (isShared() || (id === "a" && row.isFlushing) ? 5000 : 0),
+      }),
+  );
+  for (const monitor of monitors) monitor.start();
+  clock.advance(40_000);
+  expect(monitors.map(({ verdicts }) => verdicts.get("a")?.state)).toEqual([row.state, row.state, row.state]);
 });
 
 describe("over time", () => {

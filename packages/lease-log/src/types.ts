@@ -38,6 +38,11 @@ export interface StateMachine {
    * of it is written. Asked before each entry, except on a primary for those of its own epoch, so it must be cheap.
    */
   backpressure?(): Promise<unknown> | undefined;
+  /**
+   * For how long it has been writing to the log's disk; 0 if it is not. A member's own long write delays its syncs, which
+   * must not be taken for a slow disk.
+   */
+  readonly busyWritingMs?: number;
   /** About how much the state takes on disk. If the log is larger, an empty member gets a snapshot. Must be cheap. */
   sizeBytes?(): number;
   /** Set if a copy costs far less than a replay. An empty member then gets one unless the log is very short. */

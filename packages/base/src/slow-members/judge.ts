@@ -28,6 +28,10 @@ export interface Latencies {
   readonly roundTripMs: Readonly<Record<string, number>>;
   /** How long a probe may have waited for its event loop. That is held against neither disk nor link. */
   readonly lagMs: number;
+  /** Whether its probes have queued behind a long write of its own, such as a flush of its data. */
+  readonly isLoaded?: boolean;
+  /** The highest `syncMs` during such writes, lately. */
+  readonly loadedSyncMs?: number | undefined;
 }
 
 export interface SlowMember {
@@ -115,9 +119,14 @@ function compare(id: string, round: Round, known: SlowMember | undefined) {
   return compared.sort((a, b) => b.severity - a.severity)[0];
 }
 
+/** Members flush at different times. So one that does is compared with what the others took while they did. */
 function diskOf(id: string, others: readonly string[], round: Round): Measure {
-  const syncOf = (member: string) => round.reports.get(member)?.syncMs;
-  return { latencyMs: syncOf(id), usualMs: upperMedian(others.map(syncOf)), lagMs: lagOf(id, round) };
+  const own = round.reports.get(id);
+  const comparable = others.map((other) => {
+    const { syncMs, loadedSyncMs = 0 } = round.reports.get(other) as Latencies;
+    return own?.isLoaded && syncMs !== undefined ? Math.max(syncMs, loadedSyncMs) : syncMs;
+  });
+  return { latencyMs: own?.syncMs, usualMs: upperMedian(comparable), lagMs: lagOf(id, round) };
 }
 
 /**

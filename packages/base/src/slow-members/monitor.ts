@@ -26,6 +26,10 @@ const SILENT_ROUNDS = 5;
 /** Each figure is the median of its last samples. */
 const PROBE_SAMPLES = 3;
 const LAG_SAMPLES = 5;
+/** A long write shows in the disk's figure until its samples are replaced. */
+const LOADED_ROUNDS = PROBE_SAMPLES * IDLE_ROUNDS;
+/** For how long the syncs during long writes are remembered. A peer may be several flushes behind. */
+const LOADED_MEMORY_ROUNDS = 240;
 /** Timers of an idle process are this late. */
 const TIMER_MS = 1;
 /** A timer waits for half a turn of a busy event loop on average, and a probe for up to two. */
@@ -43,6 +47,8 @@ export interface MonitorPorts {
   ping(peer: string, own: Latencies, done: (theirs: Latencies | undefined) => void): void;
   /** Whether this process is short of CPU time now. */
   isStarved?(): boolean;
+  /** For how long this member has been writing something else to the log's disk; 0 if it is not. */
+  busyWritingMs?(): number;
   onVerdicts?(verdicts: Verdicts, before: Verdicts): void;
 }
 
@@ -63,6 +69,8 @@ export class LatencyMonitor {
   #own: Latencies = { syncMs: undefined, roundTripMs: {}, lagMs: 0 };
   #syncs: readonly number[] = [];
   #lags: readonly number[] = [];
+  /** One for each round, the newest first; undefined if no long write was under way. */
+  #loadedSyncs: readonly (number | undefined)[] = [];
   #syncingSince: number | undefined;
   #probedIndex = -1;
   #round = 0;
@@ -121,7 +129,17 @@ export class LatencyMonitor {
     }
     const timersMs = Math.max(LAG_FACTOR * (lowerMedian(this.#lags) ?? 0), ...this.#lags.slice(0, PROBE_SAMPLES));
     const lagMs = Math.max(timersMs, this.#ports.isStarved?.() ? STARVED_LAG_MS : 0);
-    this.#own = { syncMs: lowerMedian(this.#syncs), roundTripMs, lagMs };
+    const syncMs = lowerMedian(this.#syncs);
+    this.#own = { syncMs, roundTripMs, lagMs, ...this.#collectLoad(syncMs) };
+  }
+
+  #collectLoad(syncMs = 0): Pick<Latencies, "isLoaded" | "loadedSyncMs"> {
+    const isWriting = (this.#ports.busyWritingMs?.() ?? 0) >= ROUND_MS;
+    this.#loadedSyncs = [isWriting ? syncMs : undefined, ...this.#loadedSyncs].slice(0, LOADED_MEMORY_ROUNDS);
+    const samples = this.#loadedSyncs.filter((ms) => ms !== undefined);
+    if (samples.length === 0) return {};
+    const isLoaded = this.#loadedSyncs.slice(0, LOADED_ROUNDS).some((ms) => ms !== undefined);
+    return { isLoaded, loadedSyncMs: Math.max(...samples) };
   }
 
   #judge(leader: string | undefined): void {

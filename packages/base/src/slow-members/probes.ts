@@ -14,7 +14,7 @@ const PROBE_BYTES = 512;
 /** Also bounds the pings that wait for a silent peer. */
 const PING_TIMEOUT_MS = 10_000;
 
-interface ProbeOptions extends Pick<MonitorPorts, "id" | "clock" | "group"> {
+interface ProbeOptions extends Pick<MonitorPorts, "id" | "clock" | "group" | "busyWritingMs"> {
   /** A folder on the disk of the log. */
   readonly dir: string;
   readonly endpoint: {
@@ -98,10 +98,12 @@ const isMs = (value: unknown): value is number => Number.isFinite(value) && (val
 
 /** Throws if it is no JSON, and drops what is no duration. */
 function decode(payload: Buffer): Latencies {
-  const { syncMs, roundTripMs, lagMs } = JSON.parse(payload.toString()) as Partial<Latencies>;
+  const { syncMs, roundTripMs, lagMs, isLoaded, loadedSyncMs } = JSON.parse(payload.toString()) as Partial<Latencies>;
   return {
     syncMs: isMs(syncMs) ? syncMs : undefined,
     roundTripMs: Object.fromEntries(Object.entries(roundTripMs ?? {}).filter(([, ms]) => isMs(ms))),
     lagMs: isMs(lagMs) ? lagMs : 0,
+    isLoaded: isLoaded === true,
+    loadedSyncMs: isMs(loadedSyncMs) ? loadedSyncMs : undefined,
   };
 }

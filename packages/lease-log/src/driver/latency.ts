@@ -5,8 +5,9 @@ import type { Settings } from "./settings.ts";
 
 /** The probes that tell the core which members are slow. */
 export function latencyProbes(settings: Settings, core: Core, endpoint: WireEndpoint): LatencyProbes {
-  const { id, dir, clock, logger, peers } = settings;
+  const { id, dir, clock, logger, peers, stateMachine } = settings;
   const members = () => peers.peers().map((peer) => peer.id);
   const group = () => ({ members: members(), leader: core.role.primary, lastIndex: core.last });
-  return new LatencyProbes({ id, dir, clock, logger, endpoint, group });
+  const busyWritingMs = () => stateMachine.busyWritingMs ?? 0;
+  return new LatencyProbes({ id, dir, clock, logger, endpoint, group, busyWritingMs });
 }
