@@ -1,9 +1,10 @@
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { operation } from "../src/store/apply/operations.ts";
 import { encodeEntry } from "../src/store/encoding/entry.ts";
+import { LmdbTable } from "../src/store/lmdb/lmdb-table.ts";
 import { openStore } from "../src/store/store.ts";
 import { tempDir } from "./support/fixtures.ts";
 
@@ -33,4 +34,21 @@ it("a store writes nothing after its close, although entries were applied meanwh
   rmSync(dir, { recursive: true });
   await setTimeout(500);
   expect(existsSync(dir)).toBe(false);
+});
+
+it.each([
+  { usedMib: 100, lookups: 1000 },
+  { usedMib: 1000, lookups: 0 },
+])("a report looks up 1,000 changed keys only in a small file ($usedMib MiB)", async ({ usedMib, lookups }) => {
+  const store = await openStore({ dir: tempDir(), writeDelayMs: 1e9 });
+  onTestFinished(() => store.close());
+  const operations = Array.from({ length: 1000 }, (_, i) => operation("put", `${i}`, Buffer.of(0)));
+  store.apply([{ epoch: 1, index: 1, command: encodeEntry(Date.now(), [operation("increment", "n", "1")]) }]);
+  await store.flush();
+  store.apply([{ epoch: 1, index: 2, command: encodeEntry(Date.now(), operations) }]);
+  const use = { sizeBytes: usedMib * 2 ** 20, reusableBytes: 0 };
+  using _ = vi.spyOn(LmdbTable.prototype, "use", "get").mockReturnValue(use);
+  using peek = vi.spyOn(LmdbTable.prototype, "peek");
+  expect(store.count().size).toBe(1 + lookups);
+  expect(peek).toHaveBeenCalledTimes(lookups);
 });

@@ -14,6 +14,7 @@ async function latenciesDuring({ flushMs, fill, addedFill }) {
     timeMs: 0,
     clockMs: Date.now,
     fill,
+    flushMs,
     maxOperations: 1000,
     reader: () => ({ get() {} }),
     freezeClock() {},
@@ -44,6 +45,11 @@ it("write throttling spreads the wait for a slow flush over many writes", async 
   const latencies = await latenciesDuring({ flushMs: 8000, fill: 0, addedFill: 0.005 });
   expect(latencies.length).toBeGreaterThan(5);
   expect(Math.max(...latencies)).toBeLessThan(1100);
+});
+
+it("writes slow down evenly, and never stop, during a flush of twenty seconds", async () => {
+  const latencies = await latenciesDuring({ flushMs: 20_000, fill: 0.6, addedFill: 0.004 });
+  expect(Math.max(...latencies)).toBeLessThan(600);
 });
 
 it("write throttling does not delay small writes, even when the buffer is nearly full", async () => {

@@ -60,7 +60,7 @@ type ProposerStore = Pick<
   Store,
   "timeMs" | "fill" | "use" | "flush" | "maxOperations" | "reader" | "freezeClock" | "scratch" | "stagedScratch"
 > &
-  Pick<Store, "clockMs" | "version" | "tellsNew" | "setPrepared">;
+  Pick<Store, "clockMs" | "flushMs" | "version" | "tellsNew" | "setPrepared">;
 
 export class Proposer {
   /** Supplies evictions. Called before each ordinary batch, when all earlier batches are applied. */
@@ -378,7 +378,7 @@ export class Proposer {
   }
 
   #throttleNextBatch(addedFill: number, since: number): void {
-    const leftMs = since + pauseMsAfter(addedFill, this.#store.fill) - performance.now();
+    const leftMs = since + pauseMsAfter(addedFill, this.#store.fill, this.#store.flushMs) - performance.now();
     // No timer is shorter than a millisecond.
     if (leftMs >= 1) {
       setTimeout(() => this.#throttleNextBatch(addedFill, since), Math.min(leftMs, THROTTLE_POLL_MS)).unref();

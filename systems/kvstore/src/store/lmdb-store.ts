@@ -30,7 +30,7 @@ import type { KeyCounts } from "./layered-rows.ts";
 import { isNearlyFull } from "./lmdb/disk-errors.ts";
 import { type LmdbFile, type PerTable, partsOf, type TableSet } from "./lmdb/lmdb-file.ts";
 import { type LmdbTables, renew, tablesOf } from "./lmdb/lmdb-table.ts";
-import { bytesOfTables, type FileUse } from "./lmdb/pages.ts";
+import { bytesOfTables, type FileUse, usedBytesOf } from "./lmdb/pages.ts";
 import type { PendingRestore } from "./lmdb/restore-state.ts";
 import { otherTableSet } from "./lmdb/table-names.ts";
 import { copyOfChanges, layersOver, type Memtables, rowsOver } from "./lmdb-layers.ts";
@@ -51,6 +51,11 @@ const WRITE_DELAY_MS = 500;
 const SPILL_BYTES = 96 * 1024 * 1024;
 /** With more changes than this in memory, writers will soon wait for LMDB, and counting the keys is slow. */
 const MANY_CHANGES = 16_384;
+/**
+ * Counting looks up each changed key. In a large file, each may be a read from the disk, for which all clients wait: at
+ * 3,000 reads a second, `MANY_CHANGES` would take five seconds.
+ */
+const LARGE_FILE = { usedBytes: 256 * 2 ** 20, maxCountedChanges: 128 };
 /**
  * A member that applies older entries is catching up. That keeps this thread busy, and a writer that gave way to it
  * would save little of the progress.
@@ -189,10 +194,10 @@ export class LmdbStore implements Store {
 
   count(database?: number): KeyCounts {
     const { overlays, lmdb } = this.#layers[this.#stagedRestore.state.live];
-    return this.#space.count(
-      database,
-      overlays.reduce((sum, { count }) => sum + count, 0) > MANY_CHANGES ? lmdb : undefined,
-    );
+    const isLarge = usedBytesOf(this.#tables[0].use) > LARGE_FILE.usedBytes;
+    const maxChanges = isLarge ? LARGE_FILE.maxCountedChanges : MANY_CHANGES;
+    const changes = overlays.reduce((sum, { count }) => sum + count, 0);
+    return this.#space.count(database, changes > maxChanges ? lmdb : undefined);
   }
 
   countExpiringHashes(database: number): number {
@@ -284,6 +289,14 @@ export class LmdbStore implements Store {
 
   get fill(): number {
     return this.#disk.isWaiting ? 1 : this.#writeBehind.fill;
+  }
+
+  get flushMs(): number {
+    return this.#writer.commitMs;
+  }
+
+  get busyWritingMs(): number {
+    return this.#writer.busyMs;
   }
 
   get maxOperations(): number {

@@ -99,6 +99,8 @@ export interface Store extends StateMachine {
   readonly written: KeyCounts;
   /** How full the buffer of unwritten changes is. Slow down new writes from 0.5 on, and hold them back at 1. */
   readonly fill: number;
+  /** How long the last flush took, or the one under way if that is longer. */
+  readonly flushMs: number;
   /** How many operations one entry should hold at most. */
   readonly maxOperations: number;
   /** How much the data file can take before it grows, and how many bytes of changes are not in it yet. */

@@ -38,6 +38,8 @@ export interface CommitTask extends StoreMetadata {
   readonly changes: readonly TableChanges[];
   /** Whether the expiries of a restore's new rows may be left to an `IndexTask`. */
   readonly defersIndex?: boolean;
+  /** By how much the file may grow to save disk operations (deferred-reuse.ts). Default 0. */
+  readonly spareBytes?: number;
 }
 
 /** Adds some of the entries that a restore's expiry index lacks. */
@@ -110,6 +112,8 @@ export class LmdbWriter {
   #staging = new StagingBuffer();
   #done: WriteCallback | undefined;
   #writeStartedAt = 0;
+  #isCommitting = false;
+  #lastCommitMs = 0;
   #urgentUntil = 0;
   /** Settles when all threads that were told to end have ended. */
   #retired: Promise<unknown> = Promise.resolve();
@@ -127,6 +131,11 @@ export class LmdbWriter {
     return this.isBusy ? performance.now() - this.#writeStartedAt : 0;
   }
 
+  /** How long the last `CommitTask` took, or the write under way if that is longer. */
+  get commitMs(): number {
+    return Math.max(this.#lastCommitMs, this.busyMs);
+  }
+
   /** Gives the writes that begin in the near future normal priority. */
   raisePriority(forMs = PRIORITY_BOOST_MS): void {
     this.#urgentUntil = Math.max(this.#urgentUntil, performance.now() + forMs);
@@ -139,6 +148,7 @@ export class LmdbWriter {
   write(task: CommitTask | IndexTask | SweepTask | CopyTask, done: WriteCallback): void {
     const port = this.#begin(done);
     const cursor = this.#cursor;
+    this.#isCommitting = "changes" in task;
     if ("changes" in task) this.#postCopy(port, { ...task, cursor });
     else port.postMessage({ ...task, cursor } satisfies Task);
   }
@@ -250,6 +260,8 @@ export class LmdbWriter {
   #completeWrite(failure: KvStoreError | undefined): void {
     const done = this.#done;
     if (!done) return;
+    if (this.#isCommitting) this.#lastCommitMs = this.busyMs;
+    this.#isCommitting = false;
     this.#done = undefined;
     if (failure && this.#cursor) this.copy = failure;
     busyWriters.delete(this);

@@ -34,19 +34,15 @@ import type { Memtables } from "../lmdb-layers.ts";
 import { Overlay } from "../memtable/overlay.ts";
 import type { StoreMetadata } from "../meta-table.ts";
 import { type Size, sumOf } from "./change-size.ts";
-import type { DiskGuard } from "./disk-guard.ts";
+import { fillOf, type GenerationLimits, type WaitingGeneration } from "./fill.ts";
 import { mayPostpone } from "./flush-delay.ts";
 import type { LmdbWriter } from "./lmdb-writer.ts";
 import { maxTransactionChanges } from "./transaction-size.ts";
 
 const FLUSH_COUNT = 65_536;
 const FLUSH_BYTES = 16 * 1024 * 1024;
-/** `fill` is also 1 when this many transactions wait, so that the time to write them is bounded too. */
-const FULL_TRANSACTIONS = 4;
 /** From this `fill` on, clients soon wait for the writer thread, which must then no longer give way to others. */
 const URGENT_FILL = 0.5;
-/** `fill` is 1 when this much has accumulated while another generation is being written. */
-const FULL_BYTES = 32 * 1024 * 1024;
 const LIMIT_BYTES = 64 * 1024 * 1024;
 /** From here on, a member that catches up waits for the writing thread without blocking its own. */
 const PAUSE_BYTES = 48 * 1024 * 1024;
@@ -62,12 +58,10 @@ export interface AppliedState extends StoreMetadata {
 }
 
 /** Sealed changes, with one memtable in each table. */
-interface Generation extends Size {
+interface Generation extends WaitingGeneration {
   /** The state after these changes. */
   readonly state: AppliedState;
 }
-
-type GenerationLimits = Pick<DiskGuard, "maxChanges" | "maxChangeBytes">;
 
 interface WriteBehindOptions {
   readonly delayMs: number;
@@ -94,6 +88,7 @@ export class WriteBehind {
   #topState: AppliedState | undefined;
   /** The oldest first. That one is being written, or must be written again after a failure. */
   readonly #sealed: Generation[] = [];
+  #maxCountAtSeal = 0;
   #writtenRestoreState: StagedRestoreState;
   #appliedSequence = 0;
   #writtenSequence = 0;
@@ -128,11 +123,7 @@ export class WriteBehind {
 
   /** How much waits behind the flush that is under way: 0 for nothing, 1 for as much as should. */
   get fill(): number {
-    if (this.#sealed.length === 0) return 0;
-    const { count, sizeBytes } = this.#backlog;
-    const { maxChanges, maxChangeBytes } = this.#limits;
-    const fullCount = Math.min(2 * maxChanges, FULL_TRANSACTIONS * this.#maxTransactionChanges);
-    return Math.min(1, Math.max(sizeBytes / Math.min(FULL_BYTES, 2 * maxChangeBytes), count / fullCount));
+    return this.#sealed.length === 0 ? 0 : fillOf([...this.#sealed.slice(1), this.#top], this.#limits);
   }
 
   /** The size of the sealed generations behind the oldest one. */
@@ -249,14 +240,15 @@ export class WriteBehind {
       clears: oldest.hidesLower,
     }));
     const defersIndex = this.#defersIndex(restoreState);
-    this.#writer.write({ changes, defersIndex, position, timeMs, restoreState, features, progress }, (failure) =>
-      this.#onFlushed(failure),
-    );
+    const spareBytes = this.#limits.maxChangeBytes;
+    const task = { changes, defersIndex, spareBytes, position, timeMs, restoreState, features, progress };
+    this.#writer.write(task, (failure) => this.#onFlushed(failure));
   }
 
   #seal(): void {
     if (!this.#topState) return;
-    this.#sealed.push({ ...this.#topSize, state: this.#topState });
+    this.#sealed.push({ ...this.#top, state: this.#topState });
+    this.#maxCountAtSeal = this.#maxTransactionChanges;
     this.#topState = undefined;
     for (const memtables of this.#layers) memtables.seal();
   }
@@ -305,6 +297,11 @@ export class WriteBehind {
 
   get #topSize(): Size {
     return sumOf(this.#layers.map(({ top }) => top.overlay));
+  }
+
+  get #top(): WaitingGeneration {
+    const { count, sizeBytes } = this.#topSize;
+    return { count, sizeBytes, maxCount: Math.max(this.#maxCountAtSeal, this.#maxTransactionChanges) };
   }
 
   /** The changes behind the oldest generation. */
