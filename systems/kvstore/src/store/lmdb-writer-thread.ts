@@ -11,6 +11,7 @@ import { IndexBacklog } from "./deferred-index/backlog.ts";
 import { reportGarbage } from "./garbage.ts";
 import { openLmdb, partsOf } from "./lmdb/lmdb-file.ts";
 import { type LmdbTable, tablesOf } from "./lmdb/lmdb-table.ts";
+import { type CommitCost, DeferredReuse } from "./writer/deferred-reuse.ts";
 import { type CopyCursor, LmdbCopy, type RowChange, rowChange } from "./writer/lmdb-copy.ts";
 import type {
   CommitTask,
@@ -23,6 +24,7 @@ import type {
   WriterAnswer,
   WriteTask,
 } from "./writer/lmdb-writer.ts";
+import { PAGE_BYTES } from "./writer/transaction-size.ts";
 
 /** How many rows of replaced data one task deletes after a restore. The next commit may wait tens of ms for it. */
 const SWEEP_ROWS = 8192;
@@ -31,9 +33,11 @@ if (!isUrgent) lowerThreadPriority();
 const lmdb = openLmdb(dir);
 const tables = tablesOf(lmdb);
 let backlog = new IndexBacklog(lmdb, tables, dir);
+const reuse = new DeferredReuse(lmdb);
 let copy: LmdbCopy | undefined;
 
 port.on("message", (task: Task) => {
+  if (task !== "lower-priority" && !mayDeferReuse(task)) reuse.stop();
   if (task === "close") void Promise.all([copy?.close(), lmdb.close()]).then(() => port.close());
   else if (task === "ping") answer({});
   else if (task === "lower-priority") lowerThreadPriority();
@@ -41,6 +45,11 @@ port.on("message", (task: Task) => {
   // Only once this function has returned is the task garbage.
   if (typeof task === "object" && "changes" in task) setImmediate(reportGarbage, sizeOf(task));
 });
+
+/** Whatever empties a table or copies the file is meant to make room. */
+function mayDeferReuse(task: Task): task is CommitTask {
+  return typeof task === "object" && "changes" in task && !task.cursor && !task.changes.some(({ clears }) => clears);
+}
 
 const sizeOf = ({ changes }: CommitTask): number =>
   changes.flatMap(({ rows }) => rows.parts).reduce((size, { length }) => size + length, 0);
@@ -56,7 +65,10 @@ function perform(task: WriteTask): WriterAnswer {
   const { cursor } = task;
   if ("copies" in task) return performCopy(task, cursor as CopyCursor);
   const changes: RowChange[] = [];
-  const failure = attempt(() => write(task, cursor && ((table, key) => void changes.push(rowChange(table, key)))));
+  const failure = attempt(() => {
+    if (mayDeferReuse(task)) reuse.run(task.spareBytes ?? 0, () => commitAndMeasure(task));
+    else write(task, cursor && ((table, key) => void changes.push(rowChange(table, key))));
+  });
   if (failure) backlog = new IndexBacklog(lmdb, tables, dir);
   return failure || !cursor ? { failure } : { copyFailure: attempt(() => openCopy().mirror(changes, cursor)) };
 }
@@ -85,17 +97,29 @@ function attempt(action: () => void): Failure | undefined {
   }
 }
 
-function write(task: CommitTask | IndexTask | SweepTask, onChange: LmdbTable["onChange"]): void {
+function commitAndMeasure(task: CommitTask): CommitCost {
+  const startedAt = performance.now();
+  const { pages, changedAt } = write(task, undefined);
+  return {
+    changes: task.changes.reduce((count, { rows }) => count + rows.positions.length, 0),
+    writtenBytes: pages * PAGE_BYTES + sizeOf(task),
+    waitMs: performance.now() - changedAt - (changedAt - startedAt),
+  };
+}
+
+function write(task: CommitTask | IndexTask | SweepTask, onChange: LmdbTable["onChange"]) {
   lmdb.unloadFreeList();
-  lmdb.transact(() => {
+  return lmdb.transact(() => {
     for (const table of tables) {
       // The main thread may have restored a snapshot.
       table.recount();
       table.onChange = onChange;
     }
+    let pages = 0;
     if ("sweeps" in task) sweep(task);
     else if ("indexes" in task) backlog.step(task);
-    else backlog.commit(task);
+    else pages = backlog.commit(task);
+    return { pages, changedAt: performance.now() };
   });
 }
 

@@ -55,7 +55,8 @@ export class IndexBacklog {
     this.#dir = dir;
   }
 
-  commit({ changes, defersIndex, restoreState, ...metadata }: CommitTask): void {
+  /** Returns what `applyChanges` does. */
+  commit({ changes, defersIndex, restoreState, ...metadata }: CommitTask): number {
     // Outside a restore, a commit needs nothing of the former metadata, and replaces it even if it is damaged.
     const isRead = restoreState.staged !== undefined || isMetadataIntact(this.#lmdb.meta);
     const before = isRead ? this.#read() : { tableSet: otherTableSet(restoreState.live), range: undefined };
@@ -65,8 +66,9 @@ export class IndexBacklog {
     const isStaged = restoreState.staged !== undefined && before.tableSet !== restoreState.live;
     if (!range || !isStaged) this.#window = undefined;
     const tracker = isStaged && (range || defersIndex) ? this.#track(before.tableSet, range, defersIndex) : undefined;
-    applyChanges(this.#lmdb, this.#tables, changes, undefined, tracker?.defers);
+    const pages = applyChanges(this.#lmdb, this.#tables, changes, undefined, tracker?.defers);
     writeMetadata(this.#lmdb.meta, { ...metadata, restoreState: withUnindexed(restoreState, tracker?.range()) });
+    return pages;
   }
 
   /** Adds the next entries. After a window's last one, the range begins behind that window. */

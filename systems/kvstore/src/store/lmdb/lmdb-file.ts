@@ -61,6 +61,16 @@ const FIRST_MAP_BYTES = 2 ** 30;
  */
 const NO_READAHEAD = { noReadAhead: true };
 
+/**
+ * How many entries of free pages LMDB may load while it looks for a run. Its default of 50,000 is what one large
+ * transaction frees, so `joinFreePages` would join nothing. lmdb's types omit this option too.
+ */
+const FREE_LIST_OPTIONS = { maxFreeSpaceToLoad: 400_000 };
+/** A row that is put and removed in one transaction, and so never stored. */
+const SCRATCH_KEY = Buffer.from("scratch");
+/** Longer than the runs of free pages that chance makes. */
+const LONG_RUN_BYTES = 4 * 2 ** 20;
+
 const READER_POLL_MS = 100;
 
 const TABLE_OPTIONS = { encoding: "binary", cache: false, keyEncoder } as const;
@@ -92,6 +102,10 @@ export interface LmdbFile {
    * make hundreds of small commits take a second each.
    */
   unloadFreeList(): void;
+  /** Commits nothing. The pages that a transaction has freed can only be reused after another one. */
+  releaseFreedPages(): void;
+  /** Makes LMDB load its lists of free pages, in search of a long run, and store them as one sorted list of runs. */
+  joinFreePages(): void;
   /** These two change with `reopen`. */
   readonly tables: PerTable<RowTable>;
   readonly meta: Table;
@@ -153,6 +167,24 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
     release();
     view = { transaction: meta.useReadTransaction() };
   };
+  // An aborted transaction has that effect.
+  const unloadFreeList = (): void => void meta.transactionSync(() => ABORT, (NO_SYNC_FLUSH | ABORTABLE) as never);
+  const transact: LmdbFile["transact"] = (change) => {
+    try {
+      return meta.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
+    } catch (error) {
+      throw reported(asDiskError(error, dir));
+    } finally {
+      if (view) renew();
+    }
+  };
+  const allocateAndFree = (sizeBytes: number): void => {
+    unloadFreeList();
+    transact(() => {
+      meta.putSync(SCRATCH_KEY, Buffer.alloc(sizeBytes));
+      meta.removeSync(SCRATCH_KEY);
+    });
+  };
   return {
     get tables() {
       return tables;
@@ -170,17 +202,10 @@ export function openLmdb(dir: string, { noSync = false } = {}): LmdbFile {
       formerClosed = Promise.allSettled([formerClosed, closed]);
       return closed;
     },
-    // An aborted transaction has that effect.
-    unloadFreeList: () => void meta.transactionSync(() => ABORT, (NO_SYNC_FLUSH | ABORTABLE) as never),
-    transact: (change) => {
-      try {
-        return meta.transactionSync(change, (NO_SYNC_FLUSH | ABORTABLE) as never);
-      } catch (error) {
-        throw reported(asDiskError(error, dir));
-      } finally {
-        if (view) renew();
-      }
-    },
+    unloadFreeList,
+    releaseFreedPages: () => allocateAndFree(0),
+    joinFreePages: () => allocateAndFree(LONG_RUN_BYTES),
+    transact,
     nest: (change) => meta.transactionSync(change, ABORTABLE as never),
     freeze: () => freeze(meta, tables),
     newestVersion: () => new FileVersion(file),
@@ -217,6 +242,7 @@ function openEnvironment(file: OpenFile, noSync: boolean) {
     noSubdir: false,
     noSync,
     ...NO_READAHEAD,
+    ...FREE_LIST_OPTIONS,
     maxDbs: 16,
     maxReaders: 64,
     // Windows would make the file as large as the map.

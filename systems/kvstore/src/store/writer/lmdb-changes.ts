@@ -31,13 +31,14 @@ type File = Pick<LmdbFile, "nest" | "tables">;
 /** Sees each change, and says whether its entry in the expiry index is left for later. */
 export type DefersIndex = (table: number, row: ChangedRow) => boolean;
 
+/** Returns an upper estimate of the changed pages, in which a long row counts as one. */
 export function applyChanges(
   lmdb: File,
   tables: LmdbTables,
   changes: readonly TableChanges[],
   maxNestedPages = MAX_NESTED_PAGES,
   defersIndex?: DefersIndex,
-): void {
+): number {
   // No nested step may follow a plain one: lmdb-js would not notice if that had spoilt the outer transaction.
   const areMany = changes.some(({ rows }) => rows.positions.length > STEP_ROWS);
   let earlierPages = 0;
@@ -64,6 +65,7 @@ export function applyChanges(
       run(() => indexStep(table, expiring.slice(done, done + STEP_ROWS), dirty));
     earlierPages += dirty.estimate;
   }
+  return earlierPages;
 }
 
 type OnApplied = (row: ChangedRow, expiresAt: number | undefined) => void;

@@ -6,7 +6,7 @@
  */
 import type { FileUse } from "../lmdb/pages.ts";
 
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 /** The share of the memory limit that the pages of a transaction may take. */
 const MEMORY_SHARE = 1 / 4;
 /** The memory limit in kvstore's Kubernetes manifest. */
