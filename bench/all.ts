@@ -54,6 +54,7 @@ const RECORDED: Readonly<Record<string, Benchmark>> = {
   "kvstore-writes": { needs: ["redis-benchmark"] },
   "whitewater-put": { needs: ["etcd"] },
   "kvstore-large": { needs: ["kvrocks"] },
+  "kvstore-iops": { needs: ["kvrocks"] },
   "kvstore-space": {},
   "kvstore-shards": { needs: ["valkey-server"] },
   "kvstore-cutover": { needs: ["valkey-server", "a folder with BullMQ"] },
