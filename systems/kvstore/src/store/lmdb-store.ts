@@ -55,7 +55,7 @@ const MANY_CHANGES = 16_384;
  * Counting looks up each changed key. In a large file, each may be a read from the disk, for which all clients wait: at
  * 3,000 reads a second, `MANY_CHANGES` would take five seconds.
  */
-const LARGE_FILE = { usedBytes: 256 * 2 ** 20, maxCountedChanges: 128 };
+const LARGE_FILE = { usedBytes: 256 * 2 ** 20, keys: 10_000, maxCountedChanges: 128 };
 /**
  * A member that applies older entries is catching up. That keeps this thread busy, and a writer that gave way to it
  * would save little of the progress.
@@ -194,7 +194,8 @@ export class LmdbStore implements Store {
 
   count(database?: number): KeyCounts {
     const { overlays, lmdb } = this.#layers[this.#stagedRestore.state.live];
-    const isLarge = usedBytesOf(this.#tables[0].use) > LARGE_FILE.usedBytes;
+    // A few large values make a large file too. Callers must not take that store for empty once it has new keys.
+    const isLarge = lmdb.size > LARGE_FILE.keys && usedBytesOf(this.#tables[0].use) > LARGE_FILE.usedBytes;
     const maxChanges = isLarge ? LARGE_FILE.maxCountedChanges : MANY_CHANGES;
     const changes = overlays.reduce((sum, { count }) => sum + count, 0);
     return this.#space.count(database, changes > maxChanges ? lmdb : undefined);
