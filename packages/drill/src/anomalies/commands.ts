@@ -53,6 +53,8 @@ type Operation = WorkloadOperation<CommandInput, CommandOutput>;
 /** The commands before a wrong result, which a maintainer needs to repeat it. */
 const MAX_CAUSES = 5;
 const MAX_REQUEST_LENGTH = 400;
+/** Not a command: a script asks so many times whether the key exists, and answers with the sum. */
+export const COUNT_EXISTS = "count-exists";
 /** The fields of a reply that another connection has received. */
 const OTHER_CLIENTS: Readonly<Record<string, string>> = {
   exec: "the transaction of a client that had sent WATCH",
@@ -122,6 +124,8 @@ function wrongFieldsText(operation: Operation): string {
   const byKey = isOfKeys ? fewestDifferences(expected.map(keysIn), keysIn(reply)) : [];
   const named = (whole: string, n: string): string => {
     const words = commandsIn(request)[Number(n)];
+    if (words?.[0] === COUNT_EXISTS)
+      return `the number of calls of EXISTS ${words[1]} that found the key in one script`;
     return words ? `the reply to command ${Number(n) + 1} (${fieldText(words.join(" "))})` : whole;
   };
   return differencesText(

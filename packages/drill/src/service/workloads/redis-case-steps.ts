@@ -1,10 +1,11 @@
 /** Sends the cases of `redis-cases.ts`. A case that was too slow to prove anything rejects with `not-settled`. */
 import { setTimeout as delay } from "node:timers/promises";
+import { COUNT_EXISTS } from "../../anomalies/commands.ts";
 import { DrillError, isDrillError } from "../../errors.ts";
 import { reasonOf } from "../../wait.ts";
 import type { RedisReply } from "../redis.ts";
 import { listOf, type RedisCall, type RedisChannel } from "./client.ts";
-import { COUNT_EXISTS, type RedisCase, type Through, WATCHED_LATE } from "./redis-cases.ts";
+import { type RedisCase, type Through, WATCHED_LATE } from "./redis-cases.ts";
 import { KEYS, SCRATCH_KEY, type Words } from "./redis-types/draw.ts";
 import { BLOCK_MS } from "./redis-types/waiters.ts";
 import { multi } from "./transactions.ts";

@@ -11,7 +11,7 @@
  * Pure. No prediction depends on how long a step takes: `redis-case-steps.ts` gives up on a case that was too slow.
  */
 import { isDeepStrictEqual } from "node:util";
-import { ANY, oneOf } from "../../anomalies/commands.ts";
+import { ANY, COUNT_EXISTS, oneOf } from "../../anomalies/commands.ts";
 import type { Round } from "../../client-workload.ts";
 import type { Prediction } from "./commands.ts";
 import { drawSome, exists, FIELDS, KEYS, type Key, SCRATCH_KEY, secondsOf, type Words } from "./redis-types/draw.ts";
@@ -34,8 +34,6 @@ export interface RedisCase {
   readonly commands: readonly Words[];
 }
 
-/** Not a command: a script asks so many times whether the key exists, and answers with the sum. */
-export const COUNT_EXISTS = "count-exists";
 const EXISTS_CALLS = 2000;
 /** What stands for the answer to EXEC if the key had expired before WATCH, where versions of Redis differ. */
 export const WATCHED_LATE = "watched too late";
