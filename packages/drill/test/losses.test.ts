@@ -93,6 +93,11 @@ describe("a read of the keys", () => {
     expect(operations.at(-1).words.answer).toBe("b.version is 7, not 1");
   });
 
+  it("names each kind of write since the keys were last right", () => {
+    const garble = (reply) => ({ ...reply, count: reply.count + 1 });
+    expect(reportOf(historyOf("a=1 b=2 -a read", garble)).anomalies[0].sentence).toContain("after Put, DeleteRange as");
+  });
+
   it("says that a lost key had a lease", () => {
     const history = historyOf("b=1 fail read@0");
     history[0].input.changes.b[1].lease = "77";

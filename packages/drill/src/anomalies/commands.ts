@@ -172,13 +172,15 @@ function wrongResult(operation: Operation, before: readonly Operation[]): Findin
   const sinceRight = before.slice(before.findLastIndex(isRightInspection) + 1);
   const cause = op === "inspect" ? commands.at(-1) : commands.findLast(({ input }) => input.changes);
   const causes = commands.filter((each) => each === cause || (each.input.changes && sinceRight.includes(each)));
-  const what = isInspection(operation)
-    ? `a read of the keys${cause ? ` after ${subjectText(cause.input)}` : ""}`
-    : subjectText(operation.input);
+  const shown = causes.slice(-MAX_CAUSES);
+  const suspects = [...new Set(shown.map(({ input }) => subjectText(input)))];
+  // No read has confirmed what several writes have left, so any of them may be to blame.
+  const after = suspects.length > (isInspection(operation) ? 0 : 1) ? ` after ${suspects.join(", ")}` : "";
+  const what = `${isInspection(operation) ? "a read of the keys" : subjectText(operation.input)}${after}`;
   return {
     kind: "wrong-result",
     sentence: `${podOf(operation)} answered ${what} as no single server would: ${wrongFieldsText(operation)}.`,
-    operations: [...causes.slice(-MAX_CAUSES), operation],
+    operations: [...shown, operation],
   };
 }
 
