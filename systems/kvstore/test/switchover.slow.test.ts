@@ -207,6 +207,26 @@ it("a stopping primary closes each connection between two commands, subscribers 
   await Promise.all(group.members.map(({ stop }) => stop()));
 });
 
+it("a primary that is about to be killed hands over without relaying, and leaves no write in doubt", async () => {
+  await using group = await startGroup(300_000);
+  const first = await group.settled();
+  await using client = await Client.open(targetOf(first));
+  let acknowledged = 0;
+  const writing = (async () => {
+    while (typeof (await client.callEach([["INCR", "n"]]).catch(() => []))[0] === "number") acknowledged++;
+  })();
+  await until(() => acknowledged > 10);
+  const { switchover } = first.replica.server;
+  const warmUp = vi.spyOn(switchover.tunnels, "warmUp");
+  switchover.forgoRelay();
+  await first.replica.stop();
+  await first.stop();
+  await writing;
+  expect(warmUp).not.toHaveBeenCalled();
+  expect(Number(await callOn(await group.settled(), "GET", "n"))).toBe(acknowledged);
+  await Promise.all(group.members.map(({ stop }) => stop()));
+});
+
 it("without a primary, a member that the Service may lead to tells plain clients READONLY, and tools CLUSTERDOWN", async () => {
   await using solo = await startSolo({}, { mayBeTakenForPrimary: true });
   solo.log.become({ role: "replica", primary: undefined });

@@ -164,6 +164,13 @@ export async function runInKubernetes(configured: ServerSettings, logger: Logger
       firstLoad.phase(),
       { name: "election", start: () => election.start(), stop: () => election.stop() },
       replicaPhase(started),
+      {
+        name: "forced-deletion",
+        // Only a deletion without grace removes a pod that still runs.
+        stop() {
+          if (pods?.peers().every(({ id }) => id !== identity.name)) started.server.switchover?.forgoRelay();
+        },
+      },
       sharding.phase(election, started),
       secondCopy.phase(election),
       commitRecorder(election, started.log, runEvery),

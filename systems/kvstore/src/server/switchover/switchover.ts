@@ -58,9 +58,11 @@ export class Switchover implements HandoverHooks {
   /** Counts changes of the role, so that a search knows when it is out of date. */
   #roleChanges = 0;
   #stopsAt: number | undefined;
+  #mayRelay: boolean;
 
   constructor(options: SwitchoverOptions) {
     this.#options = options;
+    this.#mayRelay = options.drainMs > 0;
     this.tunnels = new Tunnels({
       forwarding: options.forwarding,
       scripts: options.context.scripts,
@@ -100,12 +102,11 @@ export class Switchover implements HandoverHooks {
   }
 
   async around<T>(handOver: () => Promise<T>, to: string): Promise<T> {
-    const { context, drainMs } = this.#options;
-    const { backend } = context;
-    if (drainMs > 0) await this.tunnels.warmUp(to);
+    const { backend } = this.#options.context;
+    if (this.#mayRelay) await this.tunnels.warmUp(to);
     this.#handovers++;
     try {
-      if (drainMs > 0 && !activeShards(backend) && isPrimary(backend.log.status())) await this.#quiesce();
+      if (this.#mayRelay && !activeShards(backend) && isPrimary(backend.log.status())) await this.#quiesce();
       // Patient clients that are held don't connect, so a short queue costs them nothing.
       if (this.isOn && cpuPressure.isStarved) this.tunnels.announceStorm(to, false);
       return await handOver();
@@ -136,6 +137,11 @@ export class Switchover implements HandoverHooks {
   onPromotion(): void {
     this.#roleChanges++;
     this.#turnOff();
+  }
+
+  /** For a process that will be killed within a second or two, which would leave a relayed write in doubt. */
+  forgoRelay(): void {
+    this.#mayRelay = false;
   }
 
   /** Call this before the log stops. */
