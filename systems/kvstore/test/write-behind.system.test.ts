@@ -48,7 +48,8 @@ it.each([
   store.apply([{ epoch: 1, index: 2, command: encodeEntry(Date.now(), operations) }]);
   const use = { sizeBytes: usedMib * 2 ** 20, reusableBytes: 0 };
   using _ = vi.spyOn(LmdbTable.prototype, "use", "get").mockReturnValue(use);
+  using _size = vi.spyOn(LmdbTable.prototype, "size", "get").mockReturnValue(20_000);
   using peek = vi.spyOn(LmdbTable.prototype, "peek");
-  expect(store.count().size).toBe(1 + lookups);
+  expect(store.count().size).toBe(20_000 + lookups);
   expect(peek).toHaveBeenCalledTimes(lookups);
 });

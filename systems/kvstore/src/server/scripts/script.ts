@@ -29,7 +29,7 @@ export class Script {
   ) {
     this.sha = sha;
     // A view would keep the client's request in memory, and a copy in Node's pool all its neighbours.
-    this.source = Buffer.allocUnsafeSlow(source.length);
+    this.source = Buffer.alloc(source.length);
     source.copy(this.source);
     this.isReadonly = flags.has("no-writes");
     this.declaresFlags = length > 0;
