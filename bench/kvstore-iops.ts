@@ -34,6 +34,8 @@ const { keys, iops, megabytes, limit, members, seconds, pipeline, only, loaded }
   ...{ seconds: 120, pipeline: 64, only: "", loaded: "" },
 });
 const CLIENTS = 16;
+/** What an idle member writes in three seconds, at most. */
+const IDLE_WRITES = 30;
 const VALUE_BYTES = 100;
 const LOAD_PIPELINE = 1000;
 const NOISE = randomBytes(2 ** 20).toString("base64");
@@ -136,9 +138,10 @@ const countsOf = (disks: readonly LimitedDisk[]): number[] =>
 async function drain(disks: readonly LimitedDisk[], { pids }: Running): Promise<void> {
   for (const disk of disks) disk.limit(Infinity, Infinity);
   for (let isBusy = true; isBusy; ) {
-    const [bytes, cpu] = [countsOf(disks)[2]!, cpuSeconds(pids)];
+    // Reads don't count, since kvstore's scrub goes on for many minutes.
+    const [writes, cpu] = [countsOf(disks)[1]!, cpuSeconds(pids)];
     await sleep(3000);
-    isBusy = countsOf(disks)[2]! - bytes > 2 ** 20 || cpuSeconds(pids) - cpu > 0.1 * members;
+    isBusy = countsOf(disks)[1]! - writes > IDLE_WRITES * members || cpuSeconds(pids) - cpu > 0.1 * members;
   }
 }
 
