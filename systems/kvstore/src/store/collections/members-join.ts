@@ -35,6 +35,10 @@ export const commonMembers = (walked: ReadableMembers, others: readonly Readable
 export const ownMembers = (walked: ReadableMembers, others: readonly ReadableMembers[]) =>
   join(walked, others, false, false);
 
+/** Announces a walk of each collection, as for a union. */
+export const expectWalks = (collections: readonly ReadableMembers[]): void =>
+  expectSteps(collections.reduce((steps, { rows, size }) => steps + (rows ? size * ROW_STEPS : 0), 0));
+
 /** `valueAt` takes an index of `others`, and is valid until the walk goes on. */
 type Joined = readonly [...Member, valueAt: (index: number) => Buffer];
 

@@ -55,8 +55,8 @@ export interface PackingLimits {
 export interface ReadableMembers {
   readonly size: number;
   get(name: Uint8Array): Buffer | undefined;
-  /** Finish the walk before you change anything. Unless it `mayEndEarly`, its whole cost is expected (meter.ts). */
-  all(mayEndEarly?: boolean): Iterable<Member>;
+  /** Finish the walk before you change anything. Its whole cost is expected (meter.ts). */
+  all(): Iterable<Member>;
   /** Only for unpacked members: their rows, in an order that all collections share. */
   rows?(isOnlyCompared?: boolean): Iterable<Row>;
   /** About `count` members from a cursor on. The cursor is 0 at the start, and 0 again after the last page. */
@@ -277,8 +277,8 @@ class UnpackedMembers implements ReadableMembers {
     return readMember(this.#unpacked, name);
   }
 
-  *all(mayEndEarly = false): Generator<Member> {
-    if (!mayEndEarly) expectSteps(this.size * ROW_STEPS);
+  *all(): Generator<Member> {
+    expectSteps(this.size * ROW_STEPS);
     for (const part of this.#unpacked.rows(MEMBERS)) yield memberOf(part);
   }
 

@@ -1,10 +1,7 @@
 /** Union, intersection and difference of sets. */
-
-import { ROW_STEPS } from "../layered-rows.ts";
-import { expectSteps } from "../meter.ts";
 import { checkMemberCount } from "./bounds.ts";
 import type { ReadableMembers } from "./members.ts";
-import { commonMembers, ownMembers } from "./members-join.ts";
+import { commonMembers, expectWalks, ownMembers } from "./members-join.ts";
 
 type Sets = readonly ReadableMembers[];
 
@@ -14,7 +11,7 @@ const idOf = (name: Buffer): string => name.toString("latin1");
 
 export function union(sets: Sets): readonly Buffer[] {
   checkMemberCount(sizeOf(sets));
-  expectSteps(sizeOf(sets.filter(({ rows }) => rows)) * ROW_STEPS);
+  expectWalks(sets);
   const found = new Map<string, Buffer>();
   for (const set of sets) for (const [name] of set.all()) found.set(idOf(name), name);
   return [...found.values()];

@@ -3,13 +3,12 @@
 import { compareBytes } from "../../buffers.ts";
 import { SYNTAX_ERROR } from "../../reply.ts";
 import type { ReadableKeyspace } from "../keyspace.ts";
-import { ROW_STEPS } from "../layered-rows.ts";
-import { expectSteps, meteredCompare } from "../meter.ts";
+import { meteredCompare } from "../meter.ts";
 import { type Args, decimal, integer, integerFrom, keyword, readOptions, refusal } from "./arguments.ts";
 import { checkMemberCount } from "./bounds.ts";
 import { typeOf } from "./head.ts";
 import { type ReadableMembers, readMembers } from "./members.ts";
-import { commonMembers, ownMembers } from "./members-join.ts";
+import { commonMembers, expectWalks, ownMembers } from "./members-join.ts";
 import { scoreIn } from "./scores.ts";
 import type { ScoredMember } from "./sorted.ts";
 
@@ -106,7 +105,7 @@ const COMBINATIONS: Readonly<
 
 function union(sources: readonly Source[], aggregate: Aggregate): Iterable<ScoredMember> {
   checkMemberCount(sources.reduce((size, { members }) => size + members.size, 0));
-  expectSteps(sources.reduce((steps, { members }) => steps + (members.rows ? members.size * ROW_STEPS : 0), 0));
+  expectWalks(sources.map(membersOf));
   const found = new Map<string, ScoredMember>();
   for (const source of bySize(sources))
     for (const [name, value] of source.members.all()) {
