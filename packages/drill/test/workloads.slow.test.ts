@@ -27,7 +27,6 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
   const plugin = serviceDrill({ client, port: 1, container: "a", leader: { label: "leads" } });
   const answered = new Set<string>();
   const failed = new Set<string>();
-  const timeouts: string[] = [];
   const observed = Object.entries(plugin.workloads).map(([name, workload]) => {
     const connect = (...args) => {
       const { perform, close } = workload.connect(...args);
@@ -36,7 +35,6 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
         // The round ends, and what it has answered does not count.
         if (outcome.kind === "unsupported")
           for (const each of answered) if (each.startsWith(name)) answered.delete(each);
-        if (/no answer within|does not answer|timed out/.test(outcome.reason ?? "")) timeouts.push(input.op);
         if (outcome.kind !== "done") failed.add(`${name} ${input.op}`);
         else if (workload.isTelling?.({ input, output: outcome.output }) ?? true) answered.add(`${name} ${input.op}`);
         return outcome;
@@ -59,7 +57,7 @@ function start(client, port: number | undefined, names = ["all"], hasChangedCloc
     await until(() => operations.every((each) => seen.has(each)), operations.join(", "), 150_000).finally(run.stop);
     return reportOf(run.facts());
   };
-  return { run, answered, failed, timeouts, reportAfter };
+  return { run, answered, failed, reportAfter };
 }
 
 const reportOf = (facts) =>
@@ -151,8 +149,7 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
   "etcd passes with all but renewals covered, and keeps no lease",
   async ({ onTestFinished }) => {
     const port = await serve(onTestFinished, "etcd");
-    const { reportAfter, timeouts } = start("etcd", port);
-    const report = await reportAfter([
+    const report = await start("etcd", port).reportAfter([
       "watches watch",
       "watches delete",
       "locks release",
@@ -172,8 +169,7 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
       "LeaseKeepAlive in locks, keep-alives on a stream in connections (etcd does not replicate renewals)",
     );
     const leases = execFileSync("etcdctl", [`--endpoints=127.0.0.1:${port}`, "lease", "list"]);
-    // A call that has timed out may leave the leases of its dialog to expire.
-    expect(Number(/found (\d+)/.exec(String(leases))[1])).toBeLessThanOrEqual(3 * timeouts.length);
+    expect(String(leases)).toBe("found 0 leases\n");
   },
   180_000,
 );
