@@ -10,6 +10,7 @@ import { WITNESS_PATH, type WitnessReport } from "@coracle/base/integrity";
 import { checkFile, summaryOf } from "../cli/backup-file.ts";
 import { requestJson, type Target } from "../cli/client.ts";
 import { type RestoreResult, restore } from "../cli/restore.ts";
+import type { ClusterAnswer } from "../cli/text.ts";
 import type { LogEnd } from "../http/log-messages.ts";
 import { applySlice, replay, slicesOf } from "../install/replay.ts";
 import { backupOf } from "../kv/backup.ts";
@@ -67,11 +68,16 @@ export const createBackupSystem = (env: NodeJS.ProcessEnv): BackupSystem => ({
   firstLoad: {
     async isAwaited(signal) {
       using members = new Members(env);
-      const end = await members.ask(
-        (target) => requestJson<LogEnd>(target, { path: "/v1/log/end?before-restore" }),
-        signal,
-      );
-      return end.revision === FIRST_REVISION;
+      const askLeader = (target: Target) => requestJson<LogEnd>(target, { path: "/v1/log/end?before-restore" });
+      // Only a leader knows that the store is empty, but any member can show that it is not.
+      const { revision } = await members.ask(askLeader, signal).catch((error: unknown) => {
+        const findData = async (target: Target) => {
+          const status = await requestJson<ClusterAnswer>(target, { path: "/v1/cluster" });
+          return status.revision > FIRST_REVISION ? status : Promise.reject(error);
+        };
+        return members.ask(findData, signal).catch(() => Promise.reject(error));
+      });
+      return revision === FIRST_REVISION;
     },
     async hasLostData(signal) {
       using members = new Members(env);
