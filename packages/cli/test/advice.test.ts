@@ -70,6 +70,17 @@ test("members that begin empty don't wait for their shard's PVC without a pod", 
   expect(advised(survey, { dataLoss })).toEqual(["restore", "kubectl scale statefulset m --replicas 3", "accept-loss"]);
 });
 
+test("after the loss of the quorum, a store without a backup agent is first backed up from a survivor", () => {
+  const findings = {
+    survey: surveyOf([{}, {}, {}]),
+    foreign: [],
+    lostQuorum: { emptied: ["m-0"], survivors: ["m-2"] },
+  };
+  const linesFor = (hasAgent) => adviceFor(findings, { ...commands, backup: "backup", hasAgent })[0].commands;
+  expect(linesFor(false)).toEqual(["backup", "restore --delete-old-pvcs"]);
+  expect(linesFor(true)).toEqual(["restore --delete-old-pvcs"]);
+});
+
 test("members that wait for such a PVC at their first start are given both ways out", () => {
   const survey = surveyOf([{}, {}], { claims: [left(2)], leases: new Map([["l", {}]]) });
   expect(advised(survey)).toEqual(["kubectl scale statefulset m --replicas 3", "accept-loss --member m-2"]);

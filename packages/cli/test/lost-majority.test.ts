@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { assess } from "../../base/src/integrity/assess.ts";
+import { findLostQuorum } from "../../base/src/integrity/lost-majority.ts";
 import { verificationText } from "../src/commands/verify.ts";
 import { salvageCommands } from "../src/integrity/lost-majority.ts";
 import { dataAdvice } from "../src/integrity/status.ts";
@@ -48,6 +49,31 @@ it.each([
   ["a silent voter would make a majority", [intact(9), SILENT, damaged()], "No report from w-1. First bring them back"],
 ])("status says what can be lost if %s", (_, elections, text) => {
   expect(adviceFor(elections)).toContain(text);
+});
+
+const EMPTY = { emptyDisk: "new" };
+
+function lostQuorumOf(states) {
+  const { members } = groupOf(states.map((state) => (state?.emptyDisk ? undefined : state)));
+  return findLostQuorum(members.map((member, i) => ({ ...member, emptyDisk: states[i]?.emptyDisk })));
+}
+
+it.each([
+  ["two of three disks are empty", [EMPTY, intact(9), EMPTY], ["w-1"]],
+  ["half of the disks are empty", [EMPTY, EMPTY, intact(9), intact(8)], ["w-2", "w-3"]],
+  ["the only other member is damaged", [EMPTY, EMPTY, intact(9, { isIntact: false })], ["w-2"]],
+])("the quorum is lost if %s", (_, states, survivors) => {
+  expect(lostQuorumOf(states).survivors).toEqual(survivors);
+});
+
+it.each([
+  ["a majority has its disks", [EMPTY, EMPTY, intact(9), intact(9), intact(9)]],
+  ["a pod is silent", [EMPTY, EMPTY, EMPTY, intact(9), SILENT]],
+  ["a member has a leader", [EMPTY, EMPTY, intact(9, { hasLeader: true })]],
+  ["an empty disk has just become a voter", [EMPTY, { emptyDisk: "id-1" }, intact(9)]],
+  ["all disks are empty, as at the first start", [EMPTY, EMPTY, EMPTY]],
+])("the quorum does not count as lost if %s", (_, states) => {
+  expect(lostQuorumOf(states)).toBeUndefined();
 });
 
 it("verify names the intact members and the commands, and promises no repair", () => {

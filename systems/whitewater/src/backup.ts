@@ -23,10 +23,13 @@ import { checkFile, summaryOf } from "./cli/backup-file.ts";
 import type { RestoreResult } from "./cli/restore.ts";
 import { WhitewaterError } from "./errors.ts";
 import { lossOfStore, lossOfVolumes } from "./operator/losses.ts";
+import { emptySurvivors, planRestart, survivorsOf } from "./operator/lost-quorum.ts";
 import { furthestMember, type MemberPod, memberPods, noMember, usableMember } from "./operator/pods.ts";
 import { requireRoom } from "./operator/room.ts";
 import { FIRST_REVISION } from "./store/keyspace.ts";
 import { storeText } from "./store/mass-changes.ts";
+
+export { planRestart };
 
 /** Longer than any election. */
 const QUORUM_TIMEOUT_MS = 30_000;
@@ -38,7 +41,8 @@ export const backupSystem: BackupSystem = createBackupSystem(process.env);
 /** Writes a backup, also without a quorum. The folder appears only once it is complete, and others can't read it. */
 export async function save(context: BackupContext, { parent }: { readonly parent: string }) {
   const timeoutMs = Math.min(context.timeoutMs ?? Infinity, QUORUM_TIMEOUT_MS);
-  const pod = (await usableMember({ ...context, timeoutMs })) ?? (await furthestMember(context));
+  const isQuorumLost = async () => (await survivorsOf(context)).length > 0;
+  const pod = (await usableMember({ ...context, timeoutMs }, isQuorumLost)) ?? (await furthestMember(context));
   if (!pod) throw noMember();
   if (pod.waiting?.revision === FIRST_REVISION)
     throw new WhitewaterError(
@@ -64,10 +68,10 @@ export async function save(context: BackupContext, { parent }: { readonly parent
 export const hasReadyMember = async (context: BackupContext): Promise<boolean> =>
   (await memberPods(context)).some(({ isReady }) => isReady);
 
-/** Replaces all keys with those of the backup in one step. If it fails, nothing has changed. */
+/** Replaces all keys with those of the backup in one step. If it fails, nothing has changed, unless the quorum was lost. */
 export async function restore(context: BackupContext, options: RestoreOptions) {
   const { file } = await checkedFile(options);
-  const pod = await usableMember(context);
+  const pod = await usableMember(context, () => emptySurvivors(context, options).then(() => false));
   if (!pod) throw noMember();
   context.log(`restoring through ${pod.name}`);
   const restored = await restoreThrough(context, pod, file);
@@ -80,7 +84,10 @@ export async function findLosses(context: BackupContext, action: DestructiveActi
   const { file, hash } = await checkedFile(action);
   const backup = await summaryOf(file);
   await requireRoom(context, backup, hash);
-  return lossOfStore(context, `replaced by the backup's ${storeText(backup)}`);
+  const restart = await planRestart(context, action);
+  const survivor = restart && (await furthestMember(context));
+  const replaced = await lossOfStore(context, `replaced by the backup's ${storeText(backup)}`, survivor);
+  return [...(restart?.losses ?? []), ...replaced];
 }
 
 async function checkedFile({ folder, only, shard = 0 }: RestoreOptions) {

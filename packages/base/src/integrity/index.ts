@@ -12,7 +12,7 @@ export {
 export { compareMembers, type PartDigest, type PartDigests } from "./compare.ts";
 export { DigestRequests } from "./digest-requests.ts";
 export { type DiskCode, isDiskCode } from "./disk-code.ts";
-export { findLostMajority, type LostMajority } from "./lost-majority.ts";
+export { findLostMajority, findLostQuorum, type LostMajority, type LostQuorum } from "./lost-majority.ts";
 export { createPace, type Pace, partOf, unpaced } from "./pace.ts";
 export { Quarantine, type Repair } from "./quarantine.ts";
 export {

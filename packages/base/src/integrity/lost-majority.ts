@@ -1,11 +1,11 @@
 /**
- * Decides from the reports of a Raft group whether damage keeps it from electing, and whether it can go on without loss.
+ * Decides from the reports of a Raft group whether damage or empty disks keep it from electing, and what would be lost.
  *
  * An acknowledged write is on a majority of the voters, but that may be just the damaged ones. So an intact log is not
  * always a whole one. Raft's election restriction tells: a log has every committed entry if it is at least as up to date
  * as those of a majority. A damaged member counts for that majority if it knows where its log ended.
  */
-import type { ElectionReport } from "./report.ts";
+import type { ElectionReport, IntegrityReport } from "./report.ts";
 
 /** All lists hold the names of voters. */
 export interface LostMajority {
@@ -19,10 +19,15 @@ export interface LostMajority {
   readonly complete: readonly string[];
 }
 
-interface Reporter {
-  readonly member: string;
-  readonly election?: ElectionReport | undefined;
+/** So many voters have lost their disks that no leader will ever be elected again. */
+export interface LostQuorum {
+  /** The voters whose pods run on empty disks. */
+  readonly emptied: readonly string[];
+  /** The members that still have data. */
+  readonly survivors: readonly string[];
 }
+
+type Reporter = Pick<IntegrityReport, "member" | "election" | "emptyDisk">;
 
 type LogEnd = NonNullable<ElectionReport["logEnd"]>;
 
@@ -32,7 +37,7 @@ const EMPTY_LOG: LogEnd = { term: 0, index: 0 };
 /** Undefined if no member is damaged, or if the intact ones can elect a leader, from which the others then copy. */
 export function findLostMajority(members: readonly Reporter[]): LostMajority | undefined {
   const reports = members.flatMap(({ member, election }) => (election ? { ...election, member } : []));
-  if (reports.every(({ isIntact }) => isIntact)) return undefined;
+  if (reports.every(({ isIntact }) => isIntact) || findLostQuorum(members)) return undefined;
   if (reports.some(({ isIntact, hasLeader }) => isIntact && hasLeader)) return undefined;
   const voters = newestVoters(reports) ?? members.map(({ member, election }) => ({ id: election?.id, name: member }));
   const majority = Math.floor(voters.length / 2) + 1;
@@ -53,6 +58,19 @@ export function findLostMajority(members: readonly Reporter[]): LostMajority | u
     canSilentHelp: intact.length + silent.length >= needed,
     complete: namesOf(intact.filter(isComplete)),
   };
+}
+
+/** Undefined unless every pod has reported: a silent one may know of other voters. */
+export function findLostQuorum(members: readonly Reporter[]): LostQuorum | undefined {
+  if (members.some(({ election, emptyDisk }) => election?.hasLeader ?? emptyDisk === undefined)) return undefined;
+  const reports = members.flatMap(({ member, election }) => (election ? { ...election, member } : []));
+  const voters = newestVoters(reports) ?? reports[0]?.voters ?? [];
+  // A voter that has just been admitted has an empty disk too, but under its own id.
+  const emptied = voters.filter(({ id, name }) =>
+    members.some(({ member, emptyDisk = id }) => member === name && emptyDisk !== id),
+  );
+  if (emptied.length === 0 || 2 * emptied.length < voters.length) return undefined;
+  return { emptied: emptied.map(({ name }) => name).sort(), survivors: reports.map(({ member }) => member) };
 }
 
 /** As the most up-to-date intact log names them. Undefined if there is none. */

@@ -50,6 +50,8 @@ export interface IntegrityReport {
   readonly appliedIndex?: number | undefined;
   /** Only in systems whose members elect their leader by majority. */
   readonly election?: ElectionReport | undefined;
+  /** The id of its disk, while that belongs to no Raft group yet. Since 0.5.0. */
+  readonly emptyDisk?: string | undefined;
   /** How much has arrived of the last copy of another member's data, in this run. Not all systems tell. */
   readonly copiedBytes?: number | undefined;
   /** About how long that copy is. Exact once it is installed. */

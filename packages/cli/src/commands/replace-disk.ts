@@ -2,6 +2,7 @@
 
 import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
 import { acceptanceIn, isAccepted, needing } from "@coracle/base";
+import { findLostQuorum } from "@coracle/base/integrity";
 import { writeErr } from "@coracle/base/terminal";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
 import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/kube/members";
@@ -139,7 +140,12 @@ async function replace(
     if (performance.now() - askedAtMs < ASK_POD_EVERY_MS) return false;
     askedAtMs = performance.now();
     await acceptLoss(deployment, current);
-    for (const member of dataPodsOf(deployment.system.integrity, [current])) copy.update(await reportOf(kube, member));
+    for (const member of dataPodsOf(deployment.system.integrity, [current])) {
+      const report = await reportOf(kube, member);
+      copy.update(report);
+      if (report.emptyDisk && findLostQuorum((await answersOf(deployment)).reports))
+        throw noSourceError(deployment, pod, "most voters have lost theirs, so no leader will admit it");
+    }
     return false;
   };
   await waitFor(
@@ -155,11 +161,13 @@ async function requireCopy(deployment: SystemDeployment, pod: Pod): Promise<void
   const { pods, witnesses } = await answersOf(deployment);
   const isLost = consentsFor(witnesses, false).some(({ members }) => members.includes(nameOf(pod)));
   const isAnySilent = pods.length > witnesses.length;
-  if (!isLost || isAnySilent) return;
-  throw new CliError(
-    `${nameOf(pod)} has a new disk, but no member has the data to fill it. To restore a backup, or go on without, see: coracle status ${deployment.system.name}`,
-  );
+  if (isLost && !isAnySilent) throw noSourceError(deployment, pod, "no member has the data to fill it");
 }
+
+const noSourceError = ({ system }: SystemDeployment, pod: Pod, why: string): CliError =>
+  new CliError(
+    `${nameOf(pod)} has a new disk, but ${why}. For the ways to recover, see: coracle status ${system.name}`,
+  );
 
 /** No peer brings back what only this member had. `check` lets that go only with --delete-last-copy, or after it was saved. */
 async function acceptLoss(deployment: SystemDeployment, pod: Pod): Promise<void> {

@@ -1,7 +1,8 @@
 /** Reads metrics of pods through the API server, which can reach them on every cluster. */
 import { formatBytes } from "@coracle/base";
 import { oneLineEach } from "@coracle/base/quote";
-import { isPodReady, type KubeClient, nameOf, servesTls } from "@coracle/kube";
+import { isPodReady, type KubeClient, nameOf } from "@coracle/kube";
+import { askPod } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 export interface MetricsRule {
@@ -18,8 +19,6 @@ export interface MetricsRule {
 }
 
 export type Values = Readonly<Record<string, number>>;
-
-const TIMEOUT_MS = 3_000;
 
 /** The values of the named metrics, by pod name. Pods that don't answer are omitted. */
 export async function metricsOf(
@@ -40,7 +39,7 @@ async function scrape(
   kube: KubeClient,
 ): Promise<PodSample[]> {
   const answers = pods.filter(isPodReady).map(async (pod) => {
-    const text = await getRaw(kube, pod, port, "/metrics").catch(() => "");
+    const text = await askPod(kube, pod, port, "/metrics").catch(() => "");
     return samplesOf(String(text), names).map((sample) => ({ ...sample, pod: nameOf(pod) }));
   });
   return (await Promise.all(answers)).flat();
@@ -82,13 +81,7 @@ const shortfallWarning = (samples: readonly PodSample[]): string =>
 
 /** A GET through the API server's proxy. JSON is parsed, and each of its strings is one line. */
 export const getFromPod = (kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> =>
-  getRaw(kube, pod, port, path).then(oneLineEach);
-
-function getRaw(kube: KubeClient, pod: Pod, port: number, path: string): Promise<unknown> {
-  const target = `${servesTls(pod, port) ? "https:" : ""}${nameOf(pod)}:${port}`;
-  const proxy = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${target}/proxy`;
-  return kube.raw({ method: "GET", path: proxy + path, timeoutMs: TIMEOUT_MS });
-}
+  askPod(kube, pod, port, path).then(oneLineEach);
 
 interface Sample {
   readonly metric: string;

@@ -5,7 +5,7 @@ import { type KubeClient, nameOf } from "@coracle/kube";
 import type { DataPod } from "../connection/data-pods.ts";
 import { getFromPod } from "../connection/metrics.ts";
 
-type Report = Partial<Pick<IntegrityReport, "copiedBytes" | "copyTotalBytes" | "digests">>;
+type Report = Partial<Pick<IntegrityReport, "copiedBytes" | "copyTotalBytes" | "digests" | "emptyDisk">>;
 
 /** Empty if the pod does not answer. */
 export const reportOf = async (kube: KubeClient, { pod, port }: DataPod): Promise<Report> =>

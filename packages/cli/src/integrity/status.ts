@@ -8,31 +8,19 @@ import { stuckEntryIn } from "../member-consent.ts";
 import { lostMajorityLines, salvageCommands } from "./lost-majority.ts";
 
 /** Only `member` is set if the pod did not answer. */
-export type DataStatus = Pick<IntegrityReport, "member"> &
-  Partial<
-    Pick<
-      IntegrityReport,
-      "problem" | "intactAgoMs" | "repairs" | "lastRepair" | "warnings" | "election" | "cpuWaitShare" | "appliedIndex"
-    >
-  >;
+export type DataStatus = Pick<IntegrityReport, "member"> & Partial<Pick<IntegrityReport, (typeof FIELDS)[number]>>;
+
+const FIELDS = [
+  ...(["problem", "intactAgoMs", "repairs", "lastRepair", "warnings"] as const),
+  ...(["election", "emptyDisk", "cpuWaitShare", "appliedIndex"] as const),
+];
 
 export const dataStatusOf = (kube: KubeClient, pods: readonly DataPod[]): Promise<DataStatus[]> =>
   Promise.all(
     pods.map(async ({ pod, port }) => {
       const answer = await getFromPod(kube, pod, port, INTEGRITY_PATH).catch(() => undefined);
-      const { problem, intactAgoMs, repairs, lastRepair, warnings, election, cpuWaitShare, appliedIndex } = (answer ??
-        {}) as IntegrityReport;
-      return {
-        member: nameOf(pod),
-        problem,
-        intactAgoMs,
-        repairs,
-        lastRepair,
-        warnings,
-        election,
-        cpuWaitShare,
-        appliedIndex,
-      };
+      const report = (answer ?? {}) as IntegrityReport;
+      return { member: nameOf(pod), ...Object.fromEntries(FIELDS.map((field) => [field, report[field]])) };
     }),
   );
 
@@ -40,8 +28,9 @@ const STATES = { damaged: "is damaged", repairing: "is repairing itself", diverg
 
 /** Why a running member is not ready, if its data is the cause. */
 export function dataReason(members: readonly DataStatus[], pod: DataPod["pod"]): string | undefined {
-  const problem = members.find(({ member }) => member === nameOf(pod))?.problem;
-  return problem && `${STATES[problem.state]}: ${problem.file}`;
+  const { problem, emptyDisk } = members.find(({ member }) => member === nameOf(pod)) ?? {};
+  if (problem) return `${STATES[problem.state]}: ${problem.file}`;
+  return emptyDisk && "has an empty disk, and is not a member yet";
 }
 
 export const remedyText = (member: string, remedy: string): string => `${member} can't repair itself. ${remedy}.`;

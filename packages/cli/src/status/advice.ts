@@ -1,6 +1,6 @@
 /** The ways out of what the members can't mend by themselves, as commands. Pure. */
 import { formatCount, withRemedies } from "@coracle/base";
-import { type DiskCode, isOutsideShard } from "@coracle/base/integrity";
+import { type DiskCode, isOutsideShard, type LostQuorum } from "@coracle/base/integrity";
 import type { ShardsReport } from "@coracle/kube/shards";
 import { claimNames } from "../deployment/podless-claims.ts";
 import { groupsOf, inSyncIn, leaseOfShard, namesOf } from "../emergency/groups.ts";
@@ -14,7 +14,14 @@ import { type Commands, type DataLoss, OLD_PVCS_CAUTION, restoreCommand } from "
 
 export interface Advice {
   /** Entries with the same problem are alternatives, and the best comes first. */
-  readonly problem: "missing-data" | "absent-member" | "stuck-entry" | "damage" | "unusable-disk" | "lost-slots";
+  readonly problem:
+    | "missing-data"
+    | "absent-member"
+    | "stuck-entry"
+    | "damage"
+    | "lost-quorum"
+    | "unusable-disk"
+    | "lost-slots";
   readonly action: "restore" | "accept-loss" | "start-pods" | "skip-entry" | "salvage" | "replace-disk" | "delete-pvcs";
   /** Sentences. */
   readonly reason: string;
@@ -30,6 +37,7 @@ export interface Findings {
   readonly dataLoss?: DataLoss | undefined;
   /** Set if too few voters are intact to elect a leader. */
   readonly salvage?: SalvageCommands | undefined;
+  readonly lostQuorum?: LostQuorum | undefined;
   /** The pods whose disks are of another store or member. */
   readonly foreign: readonly Member[];
 }
@@ -129,6 +137,18 @@ const lostMajority: Rule = ({ salvage }) => {
   if (!salvage) return [];
   const reason = "Too few voters are intact to elect a leader.";
   return [{ problem: "damage", action: "salvage", reason, commands: [salvage.begin], afterwards: [salvage.end] }];
+};
+
+/** Without an archive, what the survivors have is most likely newer than any backup. */
+const emptiedMajority: Rule = ({ lostQuorum }, commands) => {
+  if (!lostQuorum) return [];
+  const [emptied, survivors] = [lostQuorum.emptied.join(", "), lostQuorum.survivors.join(", ")];
+  const reason =
+    `The disks of ${emptied} are empty, so the quorum is lost. Bring their old volumes back if you can. ` +
+    `Otherwise restore, which first copies the data of ${survivors} to this machine:`;
+  const restore = `${restoreCommand(commands)} --delete-old-pvcs`;
+  const lines = commands.hasAgent ? [restore] : [commands.backup, restore];
+  return [{ problem: "lost-quorum", action: "restore", reason, commands: lines }];
 };
 
 const SNAPSHOT_FIRST = "If you need that data, take a snapshot of the volume first.";
@@ -245,6 +265,7 @@ const RULES: readonly Rule[] = [
   absentMembers,
   stuckEntries,
   lostMajority,
+  emptiedMajority,
   lostSlots,
   unusableDisks,
   foreignShards,

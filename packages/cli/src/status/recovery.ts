@@ -1,5 +1,5 @@
 /** Gathers what `coracle status` needs to advise a recovery. */
-import { findLostMajority } from "@coracle/base/integrity";
+import { findLostMajority, findLostQuorum } from "@coracle/base/integrity";
 import { isPodReady } from "@coracle/kube";
 import type { ShardsReport } from "@coracle/kube/shards";
 import type { SystemDeployment } from "../deployment/deployment.ts";
@@ -48,7 +48,10 @@ export async function recoveryOf(
     dataLossOf(witnesses, isAnyReady(observed), commands, survey.claims) ?? reportedLossOf(details, commands);
   const salvage = findLostMajority(reports) && salvageCommands(pods, clusterRef);
   const foreign = await foreignMembersOf(deployment, survey, observed);
-  const advice = adviceFor({ survey, shards, dataLoss, salvage, foreign }, commands);
+  const advice = adviceFor(
+    { survey, shards, dataLoss, salvage, lostQuorum: findLostQuorum(reports), foreign },
+    commands,
+  );
   const lines = [...dataAdvice(reports, pods, clusterRef), ...skipAdvice(reports, commands.skipEntry)];
   return {
     ...(lines.length > 0 && { dataAdvice: lines }),

@@ -41,12 +41,14 @@ export function witnessWarnings(members: readonly MemberWitness[]): string[] {
 export interface Commands {
   /** `coracle restore SYSTEM`, with the flags that select the installation. */
   readonly restore: string;
+  readonly backup: string;
   readonly acceptLoss: string;
   readonly skipEntry: string;
   readonly scale: string;
   replaceDisk(pod: string): string;
   /** `kubectl`, with the flags that select the cluster and the namespace. */
   readonly kubectl: string;
+  readonly hasAgent?: boolean;
   /** Whether the archive is encrypted. */
   readonly needsKey?: boolean;
 }
@@ -56,7 +58,9 @@ export function commandsFor(deployment: SystemDeployment, clusterRef: ClusterRef
     `${coracleCommand(clusterRef.home)} ${verb} ${[deployment.system.name, ...args].map(quoted).join(" ")}${targetFlags(refOf(clusterRef, deployment))}`;
   return {
     needsKey: backups !== undefined && "keys" in backups,
+    hasAgent: backups !== undefined && backups.state !== "none",
     restore: command("restore"),
+    backup: command("backup"),
     acceptLoss: command("accept-loss"),
     skipEntry: command("skip-entry"),
     scale: command("scale"),

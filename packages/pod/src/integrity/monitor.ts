@@ -80,6 +80,7 @@ class Monitor implements IntegrityMonitor {
       warnings: source.warnings?.(),
       cpuWaitShare: cpuPressure.sustained || undefined,
       election: source.election?.(),
+      emptyDisk: source.emptyDisk?.(),
       appliedIndex: source.appliedIndex?.(),
       copiedBytes: source.copiedBytes?.(),
       copyTotalBytes: source.copyTotalBytes?.(),

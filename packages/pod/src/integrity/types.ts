@@ -26,6 +26,8 @@ export interface IntegritySource {
   warnings?(): readonly string[];
   /** See `IntegrityReport.election`. Must be cheap. */
   election?(): ElectionReport | undefined;
+  /** See `IntegrityReport.emptyDisk`. Must be cheap. */
+  emptyDisk?(): string | undefined;
   /** See `IntegrityReport.appliedIndex`. Must be cheap. */
   appliedIndex?(): number | undefined;
   /** See `IntegrityReport.copiedBytes`. Must be cheap. */

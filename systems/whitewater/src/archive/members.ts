@@ -18,7 +18,7 @@ import { passwordOf, Session } from "../cli/session.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 
 export const memberSelector = (installation: string | undefined): string => `app=${installation || "whitewater"}`;
-const PORT = 8090;
+export const MEMBER_PORT = 8090;
 /** Short, because the archive falls behind while it waits for a dead member. */
 const TIMEOUT_MS = 2000;
 /** If no member succeeds, the failure with the first of these codes says most. */
@@ -108,7 +108,7 @@ export class Members implements Disposable {
       .toSorted((a, b) => Number(isPodReady(b)) - Number(isPodReady(a)))
       .flatMap((pod) => {
         const ip = pod.status?.podIP;
-        return ip ? `${servesTls(pod, PORT) ? "https" : "http"}://${joinHostPort(ip, PORT)}` : [];
+        return ip ? `${servesTls(pod, MEMBER_PORT) ? "https" : "http"}://${joinHostPort(ip, MEMBER_PORT)}` : [];
       });
   }
 }

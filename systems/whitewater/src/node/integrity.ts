@@ -6,13 +6,13 @@ import { WhitewaterError } from "../errors.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
 export class VolumeIntegrity implements IntegritySource {
-  readonly #memberRecord: Pick<MemberRecord, "scrub">;
+  readonly #memberRecord: Pick<MemberRecord, "scrub" | "record">;
   readonly #logger: Logger;
   #raft: RaftIntegrity | undefined;
   #beyondRepair: IntegrityProblem | undefined;
   #digests: readonly MemberDigest[] = [];
 
-  constructor(memberRecord: Pick<MemberRecord, "scrub">, logger: Logger) {
+  constructor(memberRecord: Pick<MemberRecord, "scrub" | "record">, logger: Logger) {
     this.#memberRecord = memberRecord;
     this.#logger = logger;
   }
@@ -70,6 +70,11 @@ export class VolumeIntegrity implements IntegritySource {
 
   election(): ElectionReport | undefined {
     return this.#beyondRepair ? undefined : this.#raft?.election?.();
+  }
+
+  emptyDisk(): string | undefined {
+    const { disk, cluster } = this.#memberRecord.record;
+    return cluster ? undefined : disk;
   }
 
   digests(): readonly MemberDigest[] {

@@ -7,10 +7,15 @@ import { type MemberPod, memberPods, statusOf, waitingMember } from "./pods.ts";
 
 const dataLoss = (text: string): Loss[] => [{ kind: "data", text }];
 
-/** `fate` follows "would be". A store without keys still has its history, unless nobody ever wrote to it. */
-export async function lossOfStore(context: BackupContext, fate: string): Promise<Loss[]> {
+/**
+ * `fate` follows "would be". `survivor` speaks for a store that has lost its quorum. A store without keys still has its
+ * history, unless nobody ever wrote to it.
+ */
+export async function lossOfStore(context: BackupContext, fate: string, survivor?: MemberPod): Promise<Loss[]> {
   const pods = await memberPods(context);
-  const status = (await firstStatus(context, pods)) ?? (await waitingMember(context, pods))?.waiting;
+  const status = survivor
+    ? await statusOf(context, survivor)
+    : ((await firstStatus(context, pods)) ?? (await waitingMember(context, pods))?.waiting);
   if (!status) return dataLoss(`No ready member says what the store holds. All of it would be ${fate}.`);
   const { keys, revision } = status;
   if (revision === FIRST_REVISION) return [];

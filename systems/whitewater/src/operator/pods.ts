@@ -13,9 +13,11 @@ export interface MemberPod {
   readonly waiting?: ClusterAnswer;
 }
 
-export async function memberPods({ kube, namespace, installation }: BackupContext): Promise<MemberPod[]> {
-  const { items } = await kube.list(resources.pods, { namespace, labelSelector: memberSelector(installation) });
-  return items.map((pod) => ({
+export const listPods = async ({ kube, namespace, installation }: BackupContext) =>
+  (await kube.list(resources.pods, { namespace, labelSelector: memberSelector(installation) })).items;
+
+export async function memberPods(context: BackupContext): Promise<MemberPod[]> {
+  return (await listPods(context)).map((pod) => ({
     name: nameOf(pod),
     container: "whitewater",
     isReady: isPodReady(pod) && pod.metadata?.deletionTimestamp === undefined,
@@ -24,14 +26,17 @@ export async function memberPods({ kube, namespace, installation }: BackupContex
 
 /**
  * A member that is ready, or else one that waits for a restore. During an election there is neither, so this waits.
- * Undefined if there are no pods, or the time is over.
+ * Undefined if there are no pods, the time is over, or `givesUp` says so. That is asked each time that there is none.
  */
-export async function usableMember(context: BackupContext): Promise<MemberPod | undefined> {
+export async function usableMember(
+  context: BackupContext,
+  givesUp: () => Promise<boolean>,
+): Promise<MemberPod | undefined> {
   let found: MemberPod | undefined;
   await waitFor(context, "a ready member", async () => {
     const pods = await memberPods(context);
     found = pods.find(({ isReady }) => isReady) ?? (await waitingMember(context, pods));
-    return pods.length === 0 || found !== undefined;
+    return pods.length === 0 || found !== undefined || givesUp();
   }).catch((error: unknown) => {
     if (!isBackupError(error, "timeout")) throw error;
   });
