@@ -87,6 +87,20 @@ export async function revertOne({ site }: Life, ordinal: number, snapshot?: Snap
   await withFault(site, "pause", [member], () => revert(disk, snapshot).then(() => site.deletePod(member, 1)));
 }
 
+/** Just so many members lose their disks that the others are no majority. */
+export async function emptyMost(life: Life, first: number): Promise<void> {
+  const { site } = life;
+  const all = await disksOf(site);
+  const count = site.members.length;
+  const ordinals = Array.from({ length: Math.ceil(count / 2) }, (_, at) => (first + at) % count);
+  const members = ordinals.map((ordinal) => site.members[ordinal] as Member);
+  await withFault(site, "pause", members, async () => {
+    for (const disk of all) if (ordinals.includes(disk.ordinal)) await revert(disk, undefined);
+    await Promise.all(members.map((member) => site.deletePod(member, 1)));
+  });
+  life.loss = { choice: "restore", remains: [NOTHING], covers: undefined };
+}
+
 /** The member crashes, and comes back with a copy of another's disk, as after a mistake in restoring a volume. */
 export async function copyOne({ site }: Life, ordinal: number, from: number): Promise<void> {
   const disks = await disksOf(site);

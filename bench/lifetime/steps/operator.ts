@@ -4,7 +4,7 @@ import { messageOf } from "@coracle/base";
 import { resources } from "@coracle/kube";
 import type { Advice as StatusAdvice } from "../../../packages/cli/dist/status/advice.js";
 import type { Summary } from "../../../packages/cli/dist/status/summary.js";
-import { attempt, type Intent, operate, runInShell, wordsOf } from "./commands.ts";
+import { attempt, type Intent, operate, reshard, runInShell, wordsOf } from "./commands.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { acceptLoss, restore } from "./restores.ts";
 
@@ -45,6 +45,19 @@ async function followAdvice(life: Life): Promise<void> {
     if (followed.length === MAX_RECOVERIES) throw new Fault("stuck", `After ${followed.join("; ")} comes ${text}`);
     if (await follow(life, advice)) followed.push(text);
   }
+}
+
+export async function install(life: Life, replicas: number): Promise<void> {
+  const { site } = life;
+  await operate(life, ["up", site.system, "--backup-to", life.archiveUrl, "--backup-key", KEY_FILE]);
+  await (site.shards > 0 ? reshard(life, site.shards) : site.scale(replicas));
+}
+
+/** Deletes the installation with its data, and starts an empty one of the same size on the same archive. */
+export async function reinstall(life: Life): Promise<void> {
+  const replicas = await life.site.replicas();
+  await operate(life, ["down", life.site.system, "--delete-data", "--no-backup", "--yes"]);
+  await install(life, replicas);
 }
 
 /** `up` sets the manifests' number of members, so the operator scales back afterwards. */

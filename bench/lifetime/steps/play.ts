@@ -12,10 +12,9 @@ import { Random } from "@coracle/sim";
 import { defer, withCleanup } from "../../harness/cleanup.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "../cluster.ts";
 import { check } from "./checks.ts";
-import { operate } from "./commands.ts";
 import { Ledger } from "./ledger.ts";
-import { Fault, KEY_FILE, type Life } from "./life.ts";
-import { recover } from "./operator.ts";
+import { Fault, type Life } from "./life.ts";
+import { install, recover } from "./operator.ts";
 import { describeOutcome, type Outcome } from "./page.ts";
 import {
   type Action,
@@ -81,7 +80,9 @@ export async function playOn(system: string, options: PlayOptions): Promise<Outc
     const life = await begin(store, { ...options, signal }, random, outcome);
     const writing = life.writer.run(signal);
     try {
-      await install(life);
+      await install(life, FIRST_MEMBERS);
+      await recover(life);
+      await check(life);
       for (const actions of sequence)
         if (!options.endsAtFault || outcome.faults.length === 0) await play(life, actions, outcome);
     } catch (error) {
@@ -131,14 +132,6 @@ async function begin(store: Store, options: PlayOptions, random: Random, outcome
       console.error(`FAULT ${kind}: ${text}`);
     },
   };
-}
-
-async function install(life: Life): Promise<void> {
-  const { site } = life;
-  await operate(life, ["up", site.system, "--backup-to", life.archiveUrl, "--backup-key", KEY_FILE]);
-  await site.scale(FIRST_MEMBERS);
-  await recover(life);
-  await check(life);
 }
 
 async function play(life: Life, actions: readonly Action[], { played, advised }: Outcome): Promise<void> {

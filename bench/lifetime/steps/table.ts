@@ -9,10 +9,10 @@ import type { Random } from "@coracle/sim";
 import { apply } from "../cluster.ts";
 import { readKustomization } from "../manifests.ts";
 import { findLeader, killAgent, killLeader, operate, reshard } from "./commands.ts";
-import { appendBadEntry, copyOne, flipBit, revertAll, revertOne, takeSnapshot } from "./disks.ts";
+import { appendBadEntry, copyOne, emptyMost, flipBit, revertAll, revertOne, takeSnapshot } from "./disks.ts";
 import { KEY_FILE, type Life, type Loss, type Mishap } from "./life.ts";
 import { MOVES } from "./moves.ts";
-import { upAgain } from "./operator.ts";
+import { recover, reinstall, upAgain } from "./operator.ts";
 import { restore } from "./restores.ts";
 import { MEMBERS_PER_SHARD, type Member } from "./site.ts";
 import { compactHistory, type Store } from "./stores.ts";
@@ -77,6 +77,12 @@ const command =
   (verb: string): Step["run"] =>
   (life, _, mishap) =>
     operate(life, [verb, life.site.system], { mishap });
+
+const restoreMoment: Step["run"] = (life, [back], mishap) => {
+  const { timeMs, store } = nthLast(life.archived, Math.min(Number(back ?? 0), life.archived.length - 1));
+  const words = ["restore", life.site.system, "--to-time", formatTime(timeMs), "--backup-key", KEY_FILE];
+  return restore(life, words, { mishap, store, targets: life.ledger.at(timeMs) });
+};
 
 const moveAgent = (isAgentAway: boolean): Step => ({
   kind: "alone",
@@ -169,11 +175,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     when: hasAgent,
     draw: ({ moments }, random) => [drawBack(moments, random)],
     after: undoable,
-    run(life, [back], mishap) {
-      const { timeMs, store } = nthLast(life.archived, Math.min(Number(back ?? 0), life.archived.length - 1));
-      const words = ["restore", life.site.system, "--to-time", formatTime(timeMs), "--backup-key", KEY_FILE];
-      return restore(life, words, { mishap, store, targets: life.ledger.at(timeMs) });
-    },
+    run: restoreMoment,
   },
   "restore-newest": {
     kind: "command",
@@ -249,6 +251,30 @@ export const STEPS: Readonly<Record<string, Step>> = {
     weight: 4,
     draw: (_, random) => [drawChoice(random)],
     run: (life, [choice]) => revertAll(life, choiceOf(choice)),
+  },
+  "empty-most": {
+    kind: "loss",
+    weight: 0,
+    swarmWeight: 3,
+    when: ({ store }) => store.name === "whitewater",
+    draw: ({ members }, random) => [random.int(members)],
+    run: (life, [first = 0]) => emptyMost(life, Number(first)),
+  },
+  /** The installation is lost with its volumes. The operator installs it anew, and restores a moment. With `written`, the client is not kept away. */
+  reinstall: {
+    kind: "move",
+    weight: 0,
+    swarmWeight: 3,
+    when: hasAgent,
+    draw: ({ moments }, random) => [random.int(moments), ...(random.chance(0.3) ? ["written"] : [])],
+    async run(life, [back = 0, mode], mishap) {
+      const replace = async (): Promise<void> => {
+        await reinstall(life);
+        if (mode === "written") await recover(life);
+        await restoreMoment(life, [back], mishap);
+      };
+      await (mode === "written" ? replace() : life.writer.betweenWrites(replace));
+    },
   },
   "old-shard": {
     needs: ["snapshot", "reshard"],
