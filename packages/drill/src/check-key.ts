@@ -4,7 +4,7 @@ import { isAnswered } from "./anomalies/order.ts";
 
 /**
  * Some seconds, and some hundred MiB. A usual key takes a few thousand steps.
- * @limit drills: steps in the linearizability check of one key | the drill has no verdict. Run it with fewer
+ * @limit drills: steps in the linearizability check of one key | the drill ends without a verdict. Rerun it with fewer
  * `--clients`
  */
 export const MAX_STEPS = 10_000_000;

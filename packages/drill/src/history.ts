@@ -54,8 +54,8 @@ interface KeptRound extends CheckedRound {
 
 /**
  * The default drill's workloads make about a tenth of that.
- * @limit drills: operations of workloads in the folder of a failure | the oldest are dropped, unless they belong to an
- * anomaly
+ * @limit drills: workload operations that a failed drill saves | the oldest are dropped, unless they belong to a
+ * reported anomaly
  */
 const MAX_WORKLOAD_OPERATIONS = 200_000;
 

@@ -6,10 +6,7 @@ type Measured = Pick<Access, "roundTripMs" | "raisedLimitMs">;
 /** Assumed until it is measured. A forwarded port and a TLS handshake may take seconds. */
 export const UNMEASURED_ROUND_TRIP_MS = 5000;
 const ROUND_TRIPS_PER_LIMIT = 3;
-/**
- * @limit drills: the longest that a client waits for an answer, however slow the service is | the call counts as
- * unanswered
- */
+/** @limit drills: a drill client's longest timeout | the call counts as unanswered */
 const MAX_LIMIT_MS = 30_000;
 const FIRST_BACKOFF_MS = 25;
 /** A longer pause would count as downtime of a quick service. */

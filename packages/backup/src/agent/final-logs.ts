@@ -19,8 +19,8 @@ import type { AgentContext } from "./steps.ts";
 
 /**
  * Of all shards together. Only an archive that has fallen far behind needs more.
- * @limit backups: how far the archived log may be behind when all members of a store stop, as in an uninstall | the
- * last writes may be missing from the archive, and the agent's log warns of that
+ * @limit backups: the write log not yet archived when all members of a store stop, as in an uninstall | the archive may
+ * lack the last writes. The agent logs a warning
  */
 const MAX_BYTES = 64 << 20;
 /** What an entry takes in memory beside its data. */

@@ -18,7 +18,7 @@ import { type ChainBackup, writeChain } from "./write-ranges.ts";
 
 /**
  * Without any progress. It outlasts the retries of a request and the completion of an upload.
- * @limit backups: how long a base backup may make no progress | it fails. One that makes progress may take any time
+ * @limit backups: how long a base backup may stall | the backup fails
  */
 const STALL_MS = HOUR_MS;
 const CLEAN_UP_MS = 30_000;

@@ -7,8 +7,8 @@ import type { Chunks } from "./types.ts";
  */
 const PART_BYTES = 44 << 20;
 /**
- * @limit backups: parts in which one file of a backup is uploaded to a bucket, which allows a file of 429 GiB | the
- * backup fails; add shards, or back up to a folder
+ * @limit backups: parts in the upload of one backup file to a bucket. That is enough for a file of 429 GiB | the backup
+ * fails. Add shards, or back up to a folder
  */
 const MAX_PARTS = 10_000;
 

@@ -6,8 +6,8 @@ import { MINUTE_MS } from "../units.ts";
 import type { Destination, RetryPolicy } from "./types.ts";
 
 /**
- * @limit backups: how long a base backup, a restore or a verification repeats a request that the bucket throttles or
- * drops | it fails
+ * @limit backups: how long a base backup, restore or verification retries a throttled or dropped bucket request | the
+ * operation fails
  */
 const RETRY_FOR_MS = 5 * MINUTE_MS;
 const FIRST_PAUSE_MS = 250;

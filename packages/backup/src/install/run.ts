@@ -24,8 +24,8 @@ import type { InstallJob } from "./types.ts";
 
 /**
  * Longer than the kubelet's longest pause between two starts of a container.
- * @limit backups: how long a restore onto empty disks waits for a member that is down | the command fails. Run it
- * again, and the members go on where they were
+ * @limit backups: how long a restore onto empty disks waits for a member that is down | the restore fails. Run the
+ * command again to resume
  */
 const MAX_IDLE_MS = 10 * MINUTE_MS;
 

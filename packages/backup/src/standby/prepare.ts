@@ -52,7 +52,8 @@ const FORCED_TIMEOUT_MS = 8000;
 const ARCHIVE_TIMEOUT_MS = 60_000;
 /**
  * The source looks for claims every five seconds, and may be in a failover.
- * @limit backups: how long `coracle promote --planned` waits for the source to close | the promotion is called off
+ * @limit backups: how long `coracle promote --planned` waits for the original store to stop serving | the promotion is
+ * canceled
  */
 const CLOSE_TIMEOUT_MS = 60_000;
 

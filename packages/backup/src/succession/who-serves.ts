@@ -29,8 +29,8 @@ import { MINUTE_MS } from "../units.ts";
 
 /**
  * A planned move waits a minute for its source. The rest is for clocks and replicated buckets.
- * @limit backups: how long a standby's promotion that was never finished can still make the source close | the source
- * ignores that promotion. A source that has already closed stays closed
+ * @limit backups: how long a standby's unfinished promotion stays valid | the original store ignores the promotion. If
+ * that store has already stopped serving, it stays stopped
  */
 export const CLAIM_LIFE_MS = 10 * MINUTE_MS;
 

@@ -10,7 +10,10 @@ import type { PersistentVolume, Pod, Volume } from "kubernetes-types/core/v1.js"
 import type { ClusterRef } from "../hints.ts";
 
 const persistentVolumes = resource<PersistentVolume>("v1", "persistentvolumes", { namespaced: false });
-/** @limit drills: the volumes that the default drill copies first | it makes no copy, and deletes and damages no disk */
+/**
+ * @limit drills: the total size of the volumes that the default drill copies before it starts | the drill makes no
+ * copy, and skips the faults that delete or damage disks
+ */
 const MAX_BYTES = 2 ** 30;
 const MAX_PAUSE_MS = 60_000;
 

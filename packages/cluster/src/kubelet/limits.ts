@@ -23,7 +23,7 @@ export interface LimitTiming {
 /**
  * The Node.js imitations in `programs/` can need more memory than the real programs. So a container is ended only if it
  * exceeds its limit by more than this.
- * @limit the embedded cluster: the memory that a container may use above its limit | the container is `OOMKilled`
+ * @limit the embedded cluster: how far a container may exceed its memory limit | the container is `OOMKilled`
  */
 const ALLOWANCE_BYTES = 32 * 1024 * 1024;
 

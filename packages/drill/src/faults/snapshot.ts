@@ -16,8 +16,8 @@ import type { Fault, FaultInput } from "./types.ts";
 
 const MIB = 1 << 20;
 /**
- * @limit drills: the data that the fault `snapshot` writes to force a snapshot | the verdict says that no snapshot was
- * tried
+ * @limit drills: the filler data that the fault `snapshot` writes to force a snapshot | the verdict lists the snapshot
+ * as not tried
  */
 const MAX_BALLAST_BYTES = 640 * MIB;
 /** How long the member serves from the snapshot that it has just installed. */

@@ -14,8 +14,8 @@ import type { Transaction } from "../transaction/transaction.ts";
 
 /**
  * The maximum size of a dump, which is read and written as one string.
- * @limit mezo and mojave: the JSON of `anvil_dumpState` or `--dump-state`, on the development chain | the oldest blocks
- * are left out
+ * @limit mezo and mojave: the JSON that `anvil_dumpState` or `--dump-state` writes on a development chain | the dump
+ * omits the oldest blocks
  */
 export const MAX_DUMP_BYTES = 256 << 20;
 /** Room for all that is not an account, a block or a receipt. */

@@ -5,7 +5,7 @@ import type { ForkRules } from "../types.ts";
 export const GAS_PER_BLOB = 131_072n;
 /**
  * EIP-7825, since Osaka. Before it, a transaction may use all the gas of a block.
- * @limit mezo and mojave: a transaction's gas, under Osaka's rules | it is refused with
+ * @limit mezo and mojave: a transaction's gas, once the Osaka hardfork is active | the transaction is refused with
  * `transaction gas limit too high`
  */
 export const MAX_TRANSACTION_GAS = 1n << 24n;

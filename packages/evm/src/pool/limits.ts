@@ -20,16 +20,16 @@ export interface PoolLimits {
 }
 
 /**
- * @limit mojave: all transactions in the pool together | those behind a nonce gap are dropped first, then those with
- * the lowest tip
+ * @limit mojave: the total size of the transaction pool | transactions behind a nonce gap are dropped first, then those
+ * with the lowest tip
  */
 const POOL_BYTES = 64 << 20;
 
 /** Prices, sizes and times are geth's defaults. */
 export const defaultLimits: PoolLimits = {
   /**
-   * @limit mezo and mojave: transactions in the pool (mezo's `mempool.size`) | those behind a nonce gap are dropped
-   * first, then those with the lowest tip. A new transaction that would be the first to go is refused, usually with
+   * @limit mezo and mojave: transactions in the pool (mezo's `mempool.size`) | transactions behind a nonce gap are
+   * dropped first, then those with the lowest tip. If the new transaction ranks lowest, it is refused, usually with
    * `transaction underpriced`
    */
   transactions: 10_000,
@@ -44,7 +44,10 @@ export const defaultLimits: PoolLimits = {
   minimumTip: 0n,
   bumpPercent: 10,
   blobBumpPercent: 100,
-  /** @limit mezo and mojave: how long a transaction waits in the pool for a missing earlier nonce | it is dropped */
+  /**
+   * @limit mezo and mojave: how long a transaction waits in the pool for a missing earlier nonce | the transaction is
+   * dropped
+   */
   queuedMs: 3 * 3_600_000,
   allowUnprotected: false,
 };

@@ -12,8 +12,8 @@ const MAX_RUNNING = 32;
 const MAX_WAITING = 4000;
 /**
  * Below viem's timeout of 10 s. Clients that are refused at once are back at once, and that would take all the time.
- * @limit mezo and mojave: how long `eth_sendRawTransaction` waits at a node that is short of CPU time | it gets error
- * -32005, and the client may repeat it
+ * @limit mezo and mojave: how long `eth_sendRawTransaction` waits on a CPU-starved node | the call gets error -32005,
+ * and may be retried
  */
 const MAX_WAIT_MS = 8000;
 /** For so long after a client has left, others are taken to be impatient too. Those that are kept out can't be seen. */

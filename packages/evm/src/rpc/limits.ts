@@ -60,45 +60,51 @@ const memoryBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
 const scaled = (bytes: number): number => Math.floor(bytes * Math.max(Math.min(memoryBytes / (2048 * MIB), 1), 1 / 4));
 
 /**
- * @limit mezo and mojave: an answer with traces, logs, receipts, proofs or the pool's content (mezo's
- * `json-rpc.max-answer-bytes`, mojave's `--rpc.max-answer-bytes`); less with a memory limit below 2 GiB | the request
- * gets error -32003
+ * @limit mezo and mojave: an answer with traces, logs, receipts, proofs or pool contents (mezo's
+ * `json-rpc.max-answer-bytes`, mojave's `--rpc.max-answer-bytes`). Nodes with under 2 GiB of memory allow less | the
+ * request gets error -32003
  */
 const MAX_ANSWER_BYTES = 64 * MIB;
 /**
- * @limit mezo and mojave: unread answers and unfinished requests of all clients of a node; less with a memory limit
- * below 2 GiB | the client that has waited longest is disconnected
+ * @limit mezo and mojave: a node's buffers for unread answers and incomplete requests. Nodes with under 2 GiB of memory
+ * allow less | the client that has waited longest is disconnected
  */
 const BACKLOG_BYTES = 256 * MIB;
 
 const defaultLimits: RpcLimits = {
   /**
-   * @limit mezo and mojave: the gas of a call, an estimate or a simulation (mezo's `json-rpc.gas-cap`) | it gets only
-   * this much, and fails if it needs more
+   * @limit mezo and mojave: the gas of a call, an estimate or a simulation (mezo's `json-rpc.gas-cap`) | execution
+   * fails if it needs more gas
    */
   gasCap: 25_000_000n,
   /**
-   * @limit mezo and mojave: the time of a call, an estimate, a simulation or `eth_getLogs` (mezo's
-   * `json-rpc.evm-timeout`) | the request ends with error -32000 or -32002
+   * @limit mezo and mojave: the duration of a call, estimate, simulation or `eth_getLogs` (mezo's
+   * `json-rpc.evm-timeout`) | the request gets error -32000 or -32002
    */
   evmTimeoutMs: 5_000,
-  /** @limit mezo and mojave: the time of a request for traces, whatever its `timeout` | it ends with error -32000 */
+  /**
+   * @limit mezo and mojave: the duration of a trace request, even with a longer `timeout` | the request gets error
+   * -32000
+   */
   traceTimeoutMs: 120_000,
   maxAnswerBytes: scaled(MAX_ANSWER_BYTES),
   /**
-   * @limit mezo and mojave: a transaction's maximum fee, in BTC (mezo's `json-rpc.txfee-cap`) | it is refused with
-   * `exceeds the configured cap`
+   * @limit mezo and mojave: a transaction's maximum fee, in BTC (mezo's `json-rpc.txfee-cap`) | the transaction is
+   * refused with `exceeds the configured cap`
    */
   txFeeCap: 1,
   /**
-   * @limit mezo and mojave: filters, for each node behind the address (mezo's `json-rpc.filter-cap`) | a further filter
-   * gets error -32000
+   * @limit mezo and mojave: filters per node (mezo's `json-rpc.filter-cap`). Three nodes behind one Service share three
+   * times this limit | a further filter gets error -32000
    */
   filterCap: 200,
   logFilterAddressCap: 0,
   proofKeysCap: 1_024,
   hasSimulate: true,
-  /** @limit mezo and mojave: blocks in `eth_feeHistory` (mezo's `json-rpc.feehistory-cap`) | the oldest are left out */
+  /**
+   * @limit mezo and mojave: blocks in `eth_feeHistory` (mezo's `json-rpc.feehistory-cap`) | the oldest blocks are
+   * omitted
+   */
   feeHistoryCap: 100,
   /**
    * @limit mezo and mojave: logs that `eth_getLogs` returns (mezo's `json-rpc.logs-cap`) | the request gets error
@@ -111,8 +117,8 @@ const defaultLimits: RpcLimits = {
    */
   blockRangeCap: 10_000,
   /**
-   * @limit mezo and mojave: the time of a JSON-RPC batch (mezo's `json-rpc.http-timeout`) | the remaining requests get
-   * error -32002
+   * @limit mezo and mojave: the duration of a JSON-RPC batch (mezo's `json-rpc.http-timeout`) | the remaining requests
+   * get error -32002
    */
   httpTimeoutMs: 30_000,
   httpIdleTimeoutMs: 120_000,

@@ -6,8 +6,8 @@ import type { Applier } from "./applier.ts";
 
 /**
  * Long enough for the reader's pod to be replaced.
- * @limit backups: how long whitewater's members keep their log for a backup agent that is away | the archive may get a
- * gap, whose moments can't be restored. The agent then takes a new base backup
+ * @limit backups: how long whitewater's members keep their log for a disconnected backup agent | the archive may get a
+ * gap. You can't restore to a time within the gap. The agent then takes a new base backup
  */
 const HOLD_MS = 300_000;
 /** A reader that restarts goes back to what it had stored, so its positions of the last two such periods count. */

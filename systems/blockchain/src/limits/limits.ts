@@ -4,8 +4,8 @@ import { getHeapStatistics } from "node:v8";
 import { BlockchainError } from "../errors.ts";
 
 /**
- * @limit blockchain: the most memory of a container that counts, where a limit depends on that memory | more memory
- * raises no limit
+ * @limit blockchain: the container memory from which memory-dependent limits are calculated | more memory does not
+ * raise those limits
  */
 const MAX_MEMORY_BYTES = 4 * 2 ** 30;
 
@@ -20,18 +20,18 @@ const memoryBytes = Math.min(
 const memoryDividedBy = (bytes: number): number => Math.floor(memoryBytes / bytes);
 
 /**
- * @limit blockchain: a JSON-RPC answer, or all answers of a batch, in percent of the container's memory | the call gets
- * error -7, whose message says whether it was carried out. Later calls of the batch are not carried out
+ * @limit blockchain: the size of a JSON-RPC answer or batch answer, in percent of container memory | the call gets
+ * error -7, and the rest of its batch is skipped. The error says whether the call took effect
  */
 const ANSWER_PERCENT = 6.25;
 /**
- * @limit blockchain: the least memory of the container for each block of a snapshot's height, if a new node starts from
- * that snapshot | with less, the node does not load the snapshot, and its log says so
+ * @limit blockchain: minimum container memory for starting a new node from a snapshot, per block of the snapshot's
+ * height | the node logs the problem, and does not load the snapshot
  */
 const MEMORY_PER_HEADER_BYTES = 800;
 /**
- * @limit blockchain: the least memory of the container for each key that a wallet watches | `importdescriptors` and
- * `keypoolrefill` refuse to add more keys
+ * @limit blockchain: minimum container memory per key that a wallet watches | `importdescriptors` and `keypoolrefill`
+ * refuse to add more keys
  */
 const MEMORY_PER_KEY_BYTES = 2048;
 
@@ -59,7 +59,7 @@ const HEADER_BYTES = 248;
 const HEADERS_PER_STEP = 100_000;
 const MIN_MEMPOOL_BYTES = 5_000_000;
 /**
- * @limit blockchain: the mempool (`-maxmempool`); by default at most a seventh of the container's memory | the
+ * @limit blockchain: the mempool (`-maxmempool`). The default is capped at a seventh of container memory | the
  * transactions with the lowest fee rates are dropped
  */
 const MAX_MEMPOOL_BYTES = 300_000_000;

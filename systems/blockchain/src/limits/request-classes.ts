@@ -24,7 +24,7 @@ const MAX_CONCURRENT = {
   scan: undefined,
   /**
    * Waits for an event. These must leave slots for others, so further ones are refused.
-   * @limit blockchain: JSON-RPC calls that wait for a block at the same time | further ones are refused
+   * @limit blockchain: concurrent JSON-RPC calls that wait for a block | further such calls are refused
    */
   wait: 48,
 } as const;

@@ -95,7 +95,7 @@ export type WantedScripts = ReadonlyMap<string, ScriptSource>;
 
 /**
  * The maximum number of scripts in one scan, over all descriptors.
- * @limit blockchain: scripts that `scantxoutset` or `scanblocks` looks for | the call gets error -8
+ * @limit blockchain: scripts in one `scantxoutset` or `scanblocks` | the call gets error -8
  */
 const MAX_SCRIPTS = 1_000_000;
 

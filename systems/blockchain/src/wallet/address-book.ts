@@ -9,7 +9,7 @@ import { type KeyPool, type OwnedScript, solutionOf } from "./keys/key-pool.ts";
 import type { AddressRecord, LabelledAddress } from "./types.ts";
 
 const MAX_LABEL_LENGTH = 255;
-/** @limit blockchain: labels in a wallet | no further address gets a label */
+/** @limit blockchain: labels in a wallet | further labels are refused */
 const MAX_LABELS = 100_000;
 
 export class AddressBook {

@@ -27,9 +27,9 @@ export interface EventsOptions {
 }
 
 const defaults: EventsOptions = {
-  /** @limit blockchain: streams of events from one webserver | further clients get status 503 */
+  /** @limit blockchain: event streams per webserver | further clients get status 503 */
   maxClients: 500,
-  /** @limit blockchain: streams of events from one webserver to one IP address | further clients get status 503 */
+  /** @limit blockchain: event streams from one webserver to one IP address | further clients get status 503 */
   maxPerAddress: 100,
   heartbeatMs: 15_000,
   kept: 256,

@@ -61,11 +61,11 @@ interface StoredResponse {
 }
 
 /**
- * @limit blockchain: requests with an `Idempotency-Key` that a webserver remembers | it forgets the oldest, so
- * repeating that request pays again
+ * @limit blockchain: `Idempotency-Key` values that a webserver remembers | the oldest key is forgotten. Repeating its
+ * request pays a second time
  */
 const MAX_ANSWERS = 1000;
-/** @limit blockchain: how long a webserver remembers an `Idempotency-Key` | repeating the request pays again */
+/** @limit blockchain: how long a webserver remembers an `Idempotency-Key` | repeating the request pays a second time */
 const MAX_AGE_MS = 24 * 3_600_000;
 
 export interface IdempotencyOptions {

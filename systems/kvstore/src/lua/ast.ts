@@ -115,8 +115,8 @@ const OPTIONS = {
 /**
  * The limit on syntax nodes for one script, for all cached scripts, and for all libraries. The memory of compiled code
  * depends on its nodes, not its bytes: this many are about 2 MiB of dense source, and up to 150 MiB once compiled.
- * @limit kvstore: the expressions and statements in one Lua script, and in all function libraries together | the script
- * or library is refused. About 2 MiB of dense code reach this limit
+ * @limit kvstore: expressions and statements in one Lua script (about 2 MiB of dense code). All function libraries
+ * together have the same limit | the script or library is refused
  */
 export const MAX_NODES = 500_000;
 

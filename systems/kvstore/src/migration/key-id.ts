@@ -13,8 +13,8 @@ export const describeKey = (id: KeyId): string =>
 
 /**
  * What a list of keys may take of a position or a note.
- * @limit kvstore: in a live migration, the names of the keys that wait to be copied again because a shard has refused
- * their writes | the whole copy begins anew, or the migration fails
+ * @limit kvstore: in a live migration, the total size of the key names queued for recopying. A key is queued if kvstore
+ * refuses a write to it | the migration starts over or fails
  */
 export const MAX_LIST_BYTES = 56 * 1024;
 

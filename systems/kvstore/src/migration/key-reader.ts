@@ -29,8 +29,8 @@ export interface KeyDumps {
 const MAX_READ_BYTES = 8 * 1024 * 1024;
 /**
  * Of a key in the source's memory. DUMP stalls the source, so it is not tried where it will hardly fit into a reply.
- * @limit kvstore: in a live migration, the MEMORY USAGE of a key that must be copied by DUMP. A migration by scan
- * copies every key that way | the key is not copied, and the cutover is refused until you split or delete it
+ * @limit kvstore: in a live migration, the MEMORY USAGE of a key copied with DUMP. Migrations by scan use DUMP for
+ * every key | the key is skipped. You can't cut over until you split or delete the key
  */
 const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
 /** Where MEMORY USAGE is forbidden. */

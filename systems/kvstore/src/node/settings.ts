@@ -4,8 +4,8 @@ import { MAX_SAMPLES, NO_EVICTION, POLICY_NAMES, parseBytes } from "../server/ev
 
 const MIB = 1024 * 1024;
 /**
- * @limit kvstore: a value, or any other argument of a command (`MAX_VALUE_MIB`). All arguments together may have twice
- * as much | the client gets `Protocol error`, and is disconnected
+ * @limit kvstore: a value or other command argument (`MAX_VALUE_MIB`). One command's arguments may total twice this
+ * size | the client gets `Protocol error`, and is disconnected
  */
 const DEFAULT_MAX_VALUE_MIB = 15;
 
@@ -81,8 +81,8 @@ export const SETTINGS = {
   maxClients: setting.integer({
     help: "maximum number of client connections",
     /**
-     * @limit kvstore: client connections of a member (`MAX_CLIENTS`) | a client that has not logged in is disconnected
-     * to make room. If there is none, the new client gets `max number of clients reached`
+     * @limit kvstore: client connections per member (`MAX_CLIENTS`) | an unauthenticated client is disconnected to make
+     * room. If there is none, the new client gets `max number of clients reached`
      */
     default: 10_000,
     min: 1,

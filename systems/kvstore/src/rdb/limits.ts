@@ -15,8 +15,8 @@ export interface DumpLimits {
 const REQUEST_BYTES = 8192;
 const WORD_BYTES = 8;
 /**
- * @limit kvstore: the fields of a stream's entry in a dump of Redis | the restore is refused. With
- * `--skip-unsupported`, it leaves out that stream
+ * @limit kvstore: fields of one stream entry in a Redis dump | the restore is refused. With `--skip-unsupported`, the
+ * restore skips that stream
  */
 const MAX_ENTRY_FIELDS = 32_768;
 

@@ -14,7 +14,7 @@ export interface RequestLimits {
 
 export const DEFAULT_REQUEST_LIMITS: RequestLimits = {
   maxBulkBytes: 15 * 1024 * 1024,
-  /** @limit kvstore: the number of a command's arguments | the client gets `Protocol error`, and is disconnected */
+  /** @limit kvstore: arguments of one command | the client gets `Protocol error`, and is disconnected */
   maxArguments: 1024 * 1024,
   /** @limit kvstore: an inline command, as typed into telnet | the client gets `Protocol error`, and is disconnected */
   maxInlineBytes: 64 * 1024,

@@ -9,8 +9,8 @@ const SHORT_LINE = 12;
 /** The reply to COMMAND has eight levels. */
 const MAX_DEPTH = 32;
 /**
- * @limit kvstore: in a live migration, the size of one key's DUMP, where the key must be copied that way | the key is
- * not copied, and the cutover is refused until you split or delete it
+ * @limit kvstore: in a live migration, the DUMP output of one key | the key is skipped. You can't cut over until you
+ * split or delete the key
  */
 const MAX_REPLY_BYTES = 128 * 1024 * 1024;
 

@@ -33,8 +33,8 @@ import type { Switchover } from "./switchover/switchover.ts";
 
 /**
  * With more unsent replies than this, the client's further requests wait.
- * @limit kvstore: replies that a client has not read | its further commands wait. If all clients together leave more
- * than half of `MAX_COMMAND_MIB` unread, those that lag are disconnected
+ * @limit kvstore: replies that a client has not read | the client's next commands wait. If all clients' unread replies
+ * exceed half of `MAX_COMMAND_MIB`, slow readers are disconnected
  */
 const OUTPUT_BYTES = 1024 * 1024;
 /** The same limit for clients that have not logged in. */

@@ -41,7 +41,7 @@ import type { LongWrites, ReplyMode } from "./writes/long-writes.ts";
 /** With more changes than this waiting to be flushed to LMDB, a write with very many arguments waits for the flush. */
 const THROTTLE_PENDING_BYTES = 16 * 1024 * 1024;
 const MAX_BATCHES_IN_FLIGHT = 1;
-/** @limit kvstore: the writes of all clients that wait for the log | further writes get `TRYAGAIN` */
+/** @limit kvstore: all writes queued for the log | further writes get `TRYAGAIN` */
 const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
 
 /** The estimated size of a plan's writes. Most scripts write less; a batch ends early if they write more. */

@@ -6,17 +6,17 @@ import type { WorkLimits } from "../store/meter.ts";
 const MIB = 1024 * 1024;
 /**
  * A step of work is about a microsecond, so this blocks other writes for seconds: well below the hang timeout.
- * @limit kvstore: the work of a write, of a transaction that writes, or of a script's writes, in steps of about a
- * microsecond | the command is refused. Do it in parts
+ * @limit kvstore: the work of a write, in steps of about a microsecond. A transaction that writes counts as one write,
+ * and so do all of a script's writes | the command is refused. Split it into smaller commands
  */
 const MAX_STEPS = 4_000_000;
 /** Work beyond this, about a tenth of a second, moves to a worker thread. */
 const LONG_STEPS = 100_000;
 /**
  * A higher default would be useless: a command would reach `MAX_STEPS` first.
- * @limit kvstore: the memory of a command, transaction or script (`MAX_COMMAND_MIB`). In a container with less than 4
- * GiB, the default is a quarter of the container's memory | the command is refused. Bytes that it reads count once,
- * bytes that it writes twice, and each element 200 bytes more
+ * @limit kvstore: the memory of a command, transaction or script (`MAX_COMMAND_MIB`). The default is capped at a
+ * quarter of container memory | the command is refused. kvstore counts the bytes read, twice the bytes written, and 200
+ * bytes per element
  */
 const MAX_DEFAULT_BYTES = 1024 * MIB;
 const UNIT_BYTES = 32 * MIB;

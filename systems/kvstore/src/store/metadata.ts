@@ -45,7 +45,7 @@ const EMPTY_BYTES = Buffer.alloc(0);
 const PREFIX_BYTES = 7;
 /**
  * A name is a part of its row's key. Earlier versions stored names up to this length, so it must never shrink.
- * @limit kvstore: the name of a user or of a function library | ACL SETUSER or FUNCTION LOAD is refused
+ * @limit kvstore: a user name or function library name | ACL SETUSER or FUNCTION LOAD is refused
  */
 export const MAX_METADATA_NAME_BYTES = MAX_ROW_KEY_BYTES - PREFIX_BYTES;
 

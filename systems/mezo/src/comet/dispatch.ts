@@ -29,7 +29,7 @@ const parseError = (data: string): RpcError => ({ code: -32700, message: "Parse 
 
 /**
  * The maximum size of all answers to one batch.
- * @limit mezo: the answers to one batch of CometBFT's RPC | the whole batch gets error -32600
+ * @limit mezo: all answers to one CometBFT RPC batch | the whole batch gets error -32600
  */
 const MAX_BATCH_BYTES = 64 << 20;
 

@@ -4,7 +4,7 @@ import { createSerialQueue } from "@coracle/base/async";
 import { MezoError } from "../errors.ts";
 
 const MAX_WAITING = 100;
-/** @limit mezo: the time of one search of CometBFT's RPC | the search ends with an error */
+/** @limit mezo: the duration of a CometBFT RPC search | the search fails */
 const TIMEOUT_MS = 10_000;
 /** A search yields to other callers after this time. */
 const TURN_MS = 20;

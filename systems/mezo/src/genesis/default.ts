@@ -9,7 +9,7 @@ export const DENOM = "abtc";
 
 /** 0.001 BTC, which is also the smallest deposit. The sidecar pays Ethereum's fee for each withdrawal. */
 export const MIN_WITHDRAWAL = 10n ** 15n;
-/** @limit mezo: the gas of a block, and so of a transaction (`max_gas` in the genesis) | the transaction is refused */
+/** @limit mezo: the gas of a block or a single transaction (`max_gas` in the genesis) | the transaction is refused */
 const BLOCK_GAS = 10_000_000;
 
 const ZERO_HASH = `0x${"0".repeat(64)}`;

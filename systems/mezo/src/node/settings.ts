@@ -160,8 +160,8 @@ export function cometRpc(settings: Settings, { dir }: Pick<Home, "dir">): Omit<C
 }
 
 /**
- * @limit mezo: past blocks whose state a node keeps for calls, balances and traces (`pruning`; an archive node keeps
- * all) | a request for an older state gets `historical state ... is not available`
+ * @limit mezo: past blocks whose state a node keeps (`pruning`). An archive node keeps every state | a request for an
+ * older state gets `historical state ... is not available`
  */
 const DEFAULT_KEPT_STATES = 128;
 

@@ -9,8 +9,8 @@ const PIECES = "A snapshot comes as one stream, and goes straight into the store
 const GOSSIP = "Peers are served as fast as they read.";
 
 /**
- * @limit mezo: all transactions in the pool together (`mempool.max_txs_bytes`) | those behind a nonce gap are dropped
- * first, then those with the lowest tip
+ * @limit mezo: the total size of the transaction pool (`mempool.max_txs_bytes`) | transactions behind a nonce gap are
+ * dropped first, then those with the lowest tip
  */
 const POOL_BYTES = 1_073_741_824;
 /** @limit mezo: the size of a transaction (`mempool.max_tx_bytes`) | it is refused with `oversized data` */

@@ -27,12 +27,15 @@ export interface Custody {
 
 /**
  * With these limits, a payout has at most 90,000 of the 100,000 virtual bytes that Bitcoin's nodes relay.
- * @limit mojave: signers of one vault | `CUSTODY` is refused
+ * @limit mojave: signers of one vault | the setting `CUSTODY` is refused
  */
 export const MAX_SIGNERS = 15;
-/** @limit mojave: UTXOs that one payout from a vault spends | they are merged first, at the withdrawal's cost */
+/**
+ * @limit mojave: UTXOs that one payout from a vault spends | the bridge first merges the UTXOs, and charges the fee to
+ * the withdrawal
+ */
 export const MAX_VAULT_INPUTS = 200;
-/** @limit mojave: vaults in `CUSTODY`, which gets one more with each change of signers | `CUSTODY` is refused */
+/** @limit mojave: vaults listed in `CUSTODY`. Each change of signers adds a vault | the setting is refused */
 const MAX_VAULTS = 64;
 const QUORUM = /^(\d{1,2}):([0-9a-f]{64}(?:,[0-9a-f]{64})*)$/;
 

@@ -19,8 +19,8 @@ export const DEPOSIT_METHODS: readonly string[] = [...METHODS.keys()];
 /** Each call does curve arithmetic on the chain's thread. At this pace, an unpaid address is watched for 6 hours or more. */
 const GAP_MS = 100;
 /**
- * @limit mojave: waiting calls of `moj_getDepositAddress` and `moj_findDeposit`, of all clients | error -32005, so
- * limit each client's rate in a proxy
+ * @limit mojave: queued calls of `moj_getDepositAddress` and `moj_findDeposit`, from all clients | further calls get
+ * error -32005. Rate-limit each client in a proxy
  */
 const MAX_WAITING = 50;
 const LEADER_TIMEOUT_MS = 15_000;

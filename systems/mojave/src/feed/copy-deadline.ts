@@ -6,8 +6,8 @@
 import type { Bytes } from "@coracle/evm";
 
 /**
- * @limit mojave: how long a slow copy of the chain to a new node may take | the source cuts it off; a fast copy may
- * take longer
+ * @limit mojave: how long a new node may take to copy the chain, if the transfer is slower than 128 KiB/s | the sending
+ * node aborts the copy
  */
 export const COPY_MS = 3_600_000;
 /** A copy that is at least this fast is never cut off. It amounts to 200 empty blocks a second. */

@@ -11,18 +11,22 @@ import { type Bytes, decodeTransaction, EvmError, type Transaction } from "@cora
 import { decodeEnvelope, encodeEnvelope } from "../bitcoin/envelope.ts";
 
 export const FORCED_PROTOCOL_ID: Bytes = Buffer.from("mojave forced");
-/** @limit mojave: the size of a forced transaction | `mojave-node force` refuses it, and the rollup ignores it */
+/**
+ * @limit mojave: the size of a forced transaction | `mojave-node force` refuses the transaction, and the rollup ignores
+ * it
+ */
 const MAX_FORCED_BYTES = 16_384;
 /**
  * A forced transaction needs no tip, so its gas is nearly free. This bounds what it takes from one block.
- * @limit mojave: the gas of a forced transaction | `mojave-node force` refuses it, and the rollup ignores it
+ * @limit mojave: the gas of a forced transaction | `mojave-node force` refuses the transaction, and the rollup ignores
+ * it
  */
 const MAX_FORCED_GAS = 5_000_000n;
 /**
  * The lowest `maxFeePerGas`, in wei. Blocks stay empty while the base fee is above that of the next forced transaction.
  * Keeping it above this one burns 650 coins a day, so nobody can empty the blocks of a rollup in ordinary use.
- * @limit mojave: the lowest `maxFeePerGas` of a forced transaction, in wei | `mojave-node force` refuses it, and the
- * rollup ignores it
+ * @limit mojave: minimum `maxFeePerGas` of a forced transaction, in wei | `mojave-node force` refuses the transaction,
+ * and the rollup ignores it
  */
 const MIN_FORCED_FEE_CAP = 100_000_000n;
 

@@ -24,7 +24,8 @@ export const DEADLINE_BLOCKS = 36;
 /**
  * At most this many become due per Bitcoin block, and the rest later. None is evicted, or a censor could fill the queue
  * with its own. The rollup handles one per block, so it keeps up with a block time of up to 4 seconds.
- * @limit mojave: forced transactions that become due with one block of Bitcoin | the others get a later deadline
+ * @limit mojave: forced transactions whose deadline is the same Bitcoin block | further transactions get a later
+ * deadline
  */
 const DUE_PER_BLOCK = 128;
 

@@ -14,8 +14,8 @@ type Clients = () => readonly Pick<FeedClient, "submit">[];
 
 /**
  * How long a transaction may wait for a leader. It is longer than a Lease lasts.
- * @limit mojave: how long a node holds a transaction while no sequencer leads | the client gets an error, and may send
- * the same transaction again
+ * @limit mojave: how long a node holds a transaction while there is no leader | the client gets an error, and may
+ * resend the transaction
  */
 const TIMEOUT_MS = 20_000;
 const RETRY_MS = 100;

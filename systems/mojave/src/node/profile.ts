@@ -24,7 +24,8 @@ export interface Profile {
 
 /**
  * How many states a node keeps that is no archive.
- * @limit mojave: past states that a node keeps without `--archive` | `historical state ... is not available`
+ * @limit mojave: past states that a node keeps without `--archive` | requests for older states get `historical state
+ * ... is not available`
  */
 export const RECENT_STATES = 128;
 

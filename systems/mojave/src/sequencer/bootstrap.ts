@@ -10,8 +10,8 @@ import type { RecordChange, Records } from "../records/records.ts";
 const GWEI_IN_COIN = 1_000_000_000n;
 /**
  * EIP-7825's cap. Blocks end between transactions when their time is up, so this bounds how late one can be.
- * @limit mojave: a transaction's gas (`MAX_TRANSACTION_GAS`) | the leader refuses it, even if `eth_estimateGas` has
- * returned that much
+ * @limit mojave: a transaction's gas (`MAX_TRANSACTION_GAS`) | the leader refuses the transaction, even if
+ * `eth_estimateGas` suggested that much gas
  */
 const MAX_TRANSACTION_GAS = 2n ** 24n;
 

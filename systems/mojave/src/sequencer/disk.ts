@@ -2,8 +2,7 @@
 import { freeBytesOn } from "@coracle/base/disk";
 
 /**
- * @limit mojave: the least free space on the leader's disk | it hands over to a sequencer with more space, if there is
- * one
+ * @limit mojave: minimum free space on the leader's disk | a sequencer with more free space, if any, becomes the leader
  */
 const RESERVE_BYTES = 64 << 20;
 const POLL_MS = 1000;

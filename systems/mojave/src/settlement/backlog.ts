@@ -21,8 +21,8 @@ export interface BacklogOptions {
 
 /**
  * About half of what Bitcoin takes: nodes keep 400 KB of one chain of transactions, for a block every ten minutes.
- * @limit mojave: bytes of transactions a second, while blocks are throttled | the rest waits, and the highest tip goes
- * first
+ * @limit mojave: transaction bytes added to blocks per second, while the backlog exceeds `BITCOIN_MAX_BACKLOG` |
+ * further transactions wait. Those with the highest tip are included first
  */
 export const THROTTLED_BYTES_PER_SECOND = 300;
 /** The token bucket's capacity. The largest transaction fits in it. */

@@ -43,7 +43,7 @@ export interface CommitterOptions {
 
 export const DEFAULT_CONFIRMATIONS = 6;
 /**
- * @limit mojave: the fee on Bitcoin, in sat/vB (`BITCOIN_MAX_FEE_RATE`) | commitments and payouts wait for lower fees
+ * @limit mojave: the Bitcoin fee rate, in sat/vB (`BITCOIN_MAX_FEE_RATE`) | commitments and payouts wait for lower fees
  */
 export const DEFAULT_MAX_FEE_RATE = 200;
 const DEFAULT_POLL_MS = 5000;

@@ -65,7 +65,7 @@ export interface CommitterLedger {
 const KEPT_BLOCKS = 200;
 /**
  * Anyone can send coins to the committer. Beyond this number, the smallest are ignored.
- * @limit mojave: UTXOs of the committer, the wallet that pays for commitments | the smallest are ignored
+ * @limit mojave: UTXOs of the committer, the wallet that pays for commitments | the smallest UTXOs are ignored
  */
 export const MAX_COINS = 100;
 

@@ -46,7 +46,10 @@ export const SETTLEMENT_OPTIONS = {
     placeholder: "<bytes>",
     env: "BITCOIN_MAX_BACKLOG",
     help: "the size of the transactions that may wait for Bitcoin before the blocks slow down",
-    /** @limit mojave: bytes of transactions waiting for Bitcoin (`BITCOIN_MAX_BACKLOG`) | blocks are throttled */
+    /**
+     * @limit mojave: the backlog: bytes of transactions not yet committed to Bitcoin (`BITCOIN_MAX_BACKLOG`) | the
+     * leader puts fewer transactions into each block
+     */
     default: 16_000_000,
     min: 1,
     max: 2 ** 30,

@@ -69,7 +69,7 @@ export interface SubmitterOptions extends Partial<Pick<EarlierRollupSources, "un
 /** How many blocks the first commitment waits for coins that a reorganisation removed. */
 const FUNDING_LOST_AFTER_BLOCKS = 100;
 /**
- * @limit mojave: blocks of Bitcoin that a new rollup searches for the committer's coins | earlier payments to the
+ * @limit mojave: past Bitcoin blocks that a new rollup searches for the committer's coins | earlier payments to the
  * committer are never found
  */
 export const FIRST_SCAN_BLOCKS = 1000;

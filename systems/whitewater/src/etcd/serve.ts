@@ -89,7 +89,7 @@ export interface EtcdServer {
 }
 
 const MAX_DRAINING_CONNECTIONS = 100;
-/** @limit whitewater: connections to the port for etcd's clients, on each member | an idle connection is closed */
+/** @limit whitewater: etcd client connections per member | an idle connection is closed */
 const MAX_CONNECTIONS = 10_000;
 const SEND_AWAY_EVERY_MS = 1000;
 /** How much larger than `maxRequestBytes` a gRPC message may be. */

@@ -72,8 +72,8 @@ export function costOfTxn(store: Lookup, { success, failure }: TxnRequest, cost 
 
 /**
  * A transaction may scan the whole store twice, plus this many keys. It blocks later writes on every member.
- * @limit whitewater: keys that all ranges of a transaction span together, beyond twice the keys of the store | the
- * transaction is refused
+ * @limit whitewater: keys scanned by all ranges of one transaction. The limit is this figure plus twice the number of
+ * keys in the store | the transaction is refused
  */
 const MAX_SCANNED_KEYS = 32_000_000;
 

@@ -34,23 +34,24 @@ const MIB = 1024 * 1024;
 /** Heap that a member with an empty store takes. */
 const PROGRAM_BYTES = 24 * MIB;
 /**
- * @limit whitewater: the store's share of a member's JavaScript heap, in percent; many small keys reach it before the
- * quota | the alarm NOSPACE is raised, and all members refuse puts and new leases
+ * @limit whitewater: the data's share of a member's JavaScript heap, in percent. With many small keys, you reach this
+ * limit before the quota | the alarm NOSPACE is raised, and all members refuse puts and new leases
  */
 const STORE_HEAP_PERCENT = 44;
 /**
- * @limit whitewater: the store's share of a member's memory limit, in percent | the alarm NOSPACE is raised, and all
+ * @limit whitewater: the data's share of a member's memory limit, in percent | the alarm NOSPACE is raised, and all
  * members refuse puts and new leases
  */
 const STORE_TOTAL_PERCENT = 40;
 /**
- * @limit whitewater: unread answers and unfinished requests of all etcd clients of a member; at most a quarter of its
- * memory limit | further calls get `RESOURCE_EXHAUSTED`, and the connections of slow readers are closed
+ * @limit whitewater: a member's buffers for etcd clients' unread answers and incomplete requests. The buffers get at
+ * most a quarter of the member's memory limit | further calls get `RESOURCE_EXHAUSTED`, and slow readers are
+ * disconnected
  */
 const MAX_CLIENT_BYTES = 512 * MIB;
 /**
- * @limit whitewater: watches on each member; fewer if its memory limit is below 2 GiB | a further watch is refused with
- * `too many requests`
+ * @limit whitewater: watches per member. Members with under 2 GiB of memory allow fewer | a further watch is refused
+ * with `too many requests`
  */
 const MAX_WATCHES = 100_000;
 

@@ -3,13 +3,13 @@ import { type ConfigOf, clusterDomain, setting, TRUSTED_NETWORKS_SETTING } from 
 import { MAX_COST } from "../auth/passwords.ts";
 
 /**
- * @limit whitewater: the quota for keys and values, with all revisions that are not compacted (`QUOTA_MIB`; the
- * manifests and the chart set a lower one) | the alarm NOSPACE is raised. All members refuse puts and new leases with
- * `database space exceeded`, until you make room and disarm the alarm
+ * @limit whitewater: the quota for keys and values, including uncompacted revisions (`QUOTA_MIB`). The manifests and
+ * chart set a lower quota | the alarm NOSPACE is raised. All members refuse puts and new leases with `database space
+ * exceeded`, until you free space and disarm the alarm
  */
 const DEFAULT_QUOTA_MIB = 2048;
 /**
- * @limit whitewater: a request, and so a value (`MAX_REQUEST_KIB`) | it is refused with `request is too large`, or with
+ * @limit whitewater: a request, including its values (`MAX_REQUEST_KIB`) | the client gets `request is too large`, or
  * status 413 on the HTTP port
  */
 const DEFAULT_REQUEST_BYTES = 1536 * 1024;
@@ -19,8 +19,8 @@ const DEFAULT_REQUEST_BYTES = 1536 * 1024;
  */
 const DEFAULT_HTTP_REQUESTS = 1000;
 /**
- * @limit whitewater: the least free space on a member's disk (`DISK_RESERVE_MIB`) | with less, the member refuses
- * writes and does not lead
+ * @limit whitewater: minimum free space on a member's disk (`DISK_RESERVE_MIB`) | the member refuses writes and does
+ * not lead
  */
 const DEFAULT_RESERVE_MIB = 64;
 

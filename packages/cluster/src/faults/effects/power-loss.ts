@@ -18,7 +18,8 @@ import type { ActiveFault, FaultEnvironment, FaultRef } from "../types.ts";
 const ATTACH_TIMEOUT_MS = 10_000;
 /**
  * The power fails early once a journal has this size, since it is read into memory.
- * @limit the embedded cluster: the writes that `power-loss` records for one pod | the fault strikes early
+ * @limit the embedded cluster: the writes that the fault `power-loss` records before cutting a pod's power | the power
+ * is cut early
  */
 const MAX_JOURNAL_BYTES = 128 << 20;
 

@@ -12,8 +12,8 @@ import { StatusError } from "../errors.ts";
 
 /**
  * How much is kept free. On small disks, an eighth of the disk if that is less.
- * @limit the embedded cluster: the space that must stay free on the disk of `$CORACLE_HOME` | with less, writes that
- * add much data get status 507. Deletions still work
+ * @limit the embedded cluster: minimum free space on the disk of `$CORACLE_HOME` | large writes get status 507.
+ * Deletions still work
  */
 const MARGIN_BYTES = 32 << 20;
 /** How much an object may grow while disk space is low. A pod that ends, for example, gains conditions and times. */

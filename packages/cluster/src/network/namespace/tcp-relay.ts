@@ -10,7 +10,7 @@ export interface Conditions extends PolicyGuard {
   delayMs(peer: string): number;
 }
 
-/** @limit the embedded cluster: TCP connections of a pod with a network of its own | further connections are reset */
+/** @limit the embedded cluster: TCP connections of a pod that has its own network | further connections are reset */
 const MAX_CONNECTIONS = 8192;
 /** For each direction of a connection. Beyond this, the sender waits. */
 const MAX_QUEUED_BYTES = 1024 * 1024;

@@ -23,16 +23,16 @@ export interface LogQuery extends LogFilter {
 
 /**
  * The maximum number of addresses, and of topics per position. Geth's default.
- * @limit mezo and mojave: topics in one position of a filter or `eth_getLogs`, and on mojave also its addresses | the
- * request gets error -32602
+ * @limit mezo and mojave: topics in one position of a filter or `eth_getLogs`. On mojave, the address list has the same
+ * limit | the request gets error -32602
  */
 const MAX_ALTERNATIVES = 1_000;
 
 /**
  * The maximum number of addresses and topics in all filters together, and again in all subscriptions. Each takes some
  * hundred bytes for as long as its filter exists.
- * @limit mezo and mojave: addresses and topics in all filters together, and again in all subscriptions | a further
- * filter or subscription gets error -32005
+ * @limit mezo and mojave: addresses and topics in all filters together. The same limit applies separately to
+ * subscriptions | a further filter or subscription gets error -32005
  */
 export const MAX_WATCHED_VALUES = 100_000;
 

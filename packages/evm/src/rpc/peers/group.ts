@@ -25,8 +25,8 @@ import { type PeerOptions, Peers } from "./peers.ts";
 import { SharedFilters } from "./shared-filters.ts";
 
 /**
- * @limit mezo and mojave: how long a read waits for a block that another node behind the same address already has | it
- * gets error -32005, and the client may repeat it
+ * @limit mezo and mojave: how long a read waits for its node to catch up with the other nodes behind the Service | the
+ * read gets error -32005, and may be retried
  */
 const CATCH_UP_MS = 5000;
 

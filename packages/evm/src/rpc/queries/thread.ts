@@ -9,10 +9,7 @@ import { RawJson } from "../raw-json.ts";
 
 const threadUrl = compiledUrl("./worker.js", import.meta.url);
 
-/**
- * @limit mezo and mojave: slow queries, such as traces, that wait for their turn on a node | further ones get error
- * -32005
- */
+/** @limit mezo and mojave: slow queries, such as traces, queued on one node | further queries get error -32005 */
 const MAX_WAITING = 100;
 /** A thread without work ends after this time, which returns its memory. */
 const IDLE_MS = 60_000;

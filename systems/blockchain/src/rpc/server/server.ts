@@ -22,8 +22,8 @@ const MAX_BODY_BYTES = 10 * 1024 * 1024;
 /** The maximum size of a REST body. Anybody may send one, and the largest valid one has 1084 bytes. */
 const MAX_REST_BYTES = 64 * 1024;
 /**
- * @limit blockchain: connections to a node's JSON-RPC port | an idle connection that has not signed in is closed, or
- * else the new one
+ * @limit blockchain: connections to a node's JSON-RPC port | an idle, unauthenticated connection is closed. If there is
+ * none, the new connection is closed
  */
 const MAX_CONNECTIONS = 128;
 /**

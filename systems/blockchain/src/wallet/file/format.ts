@@ -28,7 +28,7 @@ const VERSIONS = ["1", "2"] as const;
 type Version = (typeof VERSIONS)[number];
 /**
  * Far more than the labels and unconfirmed transactions of wallets need.
- * @limit blockchain: the file that has all wallets of a node | a change that would make it larger is refused
+ * @limit blockchain: the file that stores a node's wallets | changes that would enlarge the file are refused
  */
 export const MAX_FILE_BYTES = 64 * 1024 * 1024;
 /** Leaves room for the first line. */

@@ -18,8 +18,8 @@ import { type OwnCoin, outpointAt, rewardTxOf, type WalletTx } from "./wallet-tx
 
 /**
  * Coin selection sees this many old rewards of an address: more than fit into one standard transaction.
- * @limit blockchain: old mining rewards of one address that coin selection considers, oldest first | the others count
- * in the balance; to spend them first, name them as inputs
+ * @limit blockchain: old mining rewards per address that coin selection considers, oldest first | the remaining rewards
+ * still count in the balance. To spend one, specify it as an input
  */
 export const MAX_CANDIDATES = 2_000;
 

@@ -10,8 +10,8 @@ import { TransactionViews } from "./transactions.ts";
 
 /**
  * The deepest item that can be requested: lists are read from their start, so later pages cost too much.
- * @limit blockchain: items of the mempool, or of an address's history, that the web API's pages reach | a later page
- * gets status 400
+ * @limit blockchain: items that the web API can page through, in the mempool or an address's history | later pages get
+ * status 400
  */
 const MAX_ITEM = 10_000;
 const BATCH = 1000;

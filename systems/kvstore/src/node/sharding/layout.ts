@@ -33,10 +33,13 @@ const MIN_REPLICAS_ANNOTATION = "coracle.dev/min-replicas";
 
 /**
  * The RBAC Role in the manifests grants access to this many Leases.
- * @limit kvstore: shards | a higher `SHARDS` is ignored, and the last valid number stays
+ * @limit kvstore: shards | kvstore ignores a higher `SHARDS`, and keeps the last valid value
  */
 export const MAX_SHARDS = 32;
-/** @limit kvstore: members of a shard | a higher `MEMBERS_PER_SHARD` is ignored, and the pods of a new store wait */
+/**
+ * @limit kvstore: members of a shard | an existing store ignores a higher `MEMBERS_PER_SHARD`. A new store waits for a
+ * valid value
+ */
 export const MAX_MEMBERS_PER_SHARD = 9;
 
 export type Annotations = Readonly<Record<string, string>>;

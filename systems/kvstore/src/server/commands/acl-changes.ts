@@ -20,17 +20,17 @@ import { okBut, planChanges, sharedSetting } from "../session/setting-changes.ts
 
 export type Change = (session: Session, args: Args, context: ExecutionContext) => Steps<CommandResult>;
 
-/** @limit kvstore: users | ACL SETUSER creates no further user */
+/** @limit kvstore: users | ACL SETUSER refuses new users */
 const MAX_USERS = 10_000;
 /**
  * Per user, as ACL LIST shows them. Parsing that much blocks the event loop for some hundredths of a second.
- * @limit kvstore: the rules of one user, as ACL LIST shows them | ACL SETUSER is refused
+ * @limit kvstore: one user's rules, as shown by ACL LIST | ACL SETUSER is refused
  */
 export const MAX_RULES_BYTES = 256 * 1024;
 const TOO_MANY_RULES = new ReplyError(`ERR the rules of a user may have ${MAX_RULES_BYTES / 1024} KiB`);
 /**
- * @limit kvstore: the rules of all users together | ACL SETUSER is refused, unless it makes a user smaller or switches
- * one off
+ * @limit kvstore: the ACL rules of all users together | ACL SETUSER is refused, unless it shortens a user's rules or
+ * disables a user
  */
 const MAX_USERS_BYTES = 16 * 1024 * 1024;
 const NO_ROOM = new ReplyError(`ERR all users together may have ${MAX_USERS_BYTES / 2 ** 20} MiB; delete some first`);

@@ -10,7 +10,7 @@ import type { Args, ReadCommand } from "../command.ts";
 
 /**
  * The largest table, in cells. Filling it takes about a tenth of a second.
- * @limit kvstore: the product of the lengths of the two strings in LCS, each plus one | the command is refused
+ * @limit kvstore: in LCS, (length of the first string + 1) × (length of the second + 1) | the command is refused
  */
 const MAX_CELLS = 16 * 1024 * 1024;
 

@@ -10,8 +10,7 @@ import { compileGlob, type Glob } from "../glob.ts";
 const DEFAULT_COUNT = 10;
 /**
  * The maximum number of keys or members that one call examines, so that no call blocks the others.
- * @limit kvstore: the COUNT of SCAN, HSCAN, SSCAN and ZSCAN | the page is shorter than asked for, and the cursor leads
- * on
+ * @limit kvstore: the COUNT of SCAN, HSCAN, SSCAN and ZSCAN | the command uses this limit as its COUNT
  */
 const MAX_COUNT = 10_000;
 

@@ -29,8 +29,8 @@ export type Resolve = (name: string, args: Args) => Command | ReplyError;
 
 /**
  * The maximum size of a script's writes, since they all go into one log entry.
- * @limit kvstore: what one run of a script writes and publishes | its further writes are refused. The earlier ones
- * stay, as after any error in a script
+ * @limit kvstore: the data that one script run writes and publishes | the script's further writes are refused. Its
+ * earlier writes are not rolled back
  */
 const MAX_WRITTEN_BYTES = 16 * 1024 * 1024;
 const WRITE_LIMIT_REACHED = new ReplyError(

@@ -11,7 +11,7 @@ import type { Args } from "../command.ts";
 import type { SessionCommand } from "../session/command.ts";
 import type { Session } from "../session/session.ts";
 
-/** @limit kvstore: the timeout of WAIT and WAITAOF | the command answers after this time, also with a timeout of 0 */
+/** @limit kvstore: the timeout of WAIT and WAITAOF | the command returns after this time, even if its timeout is 0 */
 const MAX_WAIT_MS = 60_000;
 const POLL_MS = 5;
 

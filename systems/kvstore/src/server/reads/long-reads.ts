@@ -24,8 +24,8 @@ import { THREAD_IDLE_MS } from "../work-limits.ts";
 
 /**
  * Some minutes of work (store/meter.ts). That is acceptable, since only other slow reads wait for the thread.
- * @limit kvstore: the work of a read, in steps of about a microsecond. In a script, or in a transaction that writes,
- * the limit for writes applies | the command is refused
+ * @limit kvstore: the work of a read, in steps of about a microsecond. Inside a script, or a transaction that writes,
+ * the lower limit for writes applies | the command is refused
  */
 const MAX_STEPS = 250_000_000;
 /** The thread ends after a read that took this much memory, since an idle thread collects no garbage. */

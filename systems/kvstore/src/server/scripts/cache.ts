@@ -15,8 +15,8 @@ import { shebangOf } from "./shebang.ts";
 const MAX_BYTES = 64 * 1024 * 1024;
 /**
  * Some applications put values into a script's text. Redis and Valkey keep as many of the scripts from EVAL.
- * @limit kvstore: cached scripts that have run only once, by EVAL | the oldest is forgotten, as in Redis, and EVALSHA
- * answers `NOSCRIPT`
+ * @limit kvstore: cached EVAL scripts that have run only once | the oldest script is evicted, as in Redis. EVALSHA then
+ * returns `NOSCRIPT` for it
  */
 const MAX_ONE_OFFS = 500;
 /** Of the others only the source is kept. Their code would outlive V8's young generation, and pile up as garbage. */

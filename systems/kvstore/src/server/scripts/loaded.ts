@@ -7,13 +7,13 @@ import { type MetadataChange, readMetadata, walkMetadata } from "../../store/met
 import type { Script } from "./script.ts";
 
 /**
- * @limit kvstore: scripts from SCRIPT LOAD that are replicated, and so survive a failover | only recently used ones
- * stay, up to half of this limit. EVALSHA may answer `NOSCRIPT` for the others
+ * @limit kvstore: scripts loaded with SCRIPT LOAD, which survive a failover | the least recently used scripts are
+ * dropped, down to half the limit. EVALSHA may return `NOSCRIPT` for them
  */
 const MAX_SCRIPTS = 1000;
 /**
- * @limit kvstore: the size of all scripts from SCRIPT LOAD that are replicated | only recently used ones stay, up to
- * half of this limit. EVALSHA may answer `NOSCRIPT` for the others
+ * @limit kvstore: the total size of scripts loaded with SCRIPT LOAD | the least recently used scripts are dropped, down
+ * to half the limit. EVALSHA may return `NOSCRIPT` for them
  */
 const MAX_BYTES = 16 * 1024 * 1024;
 const SHA = /^[0-9a-f]{40}$/;

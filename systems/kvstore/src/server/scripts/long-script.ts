@@ -38,7 +38,7 @@ interface RunningScript extends ScriptCall {
 const TIME_SLICE_MS = 50;
 /**
  * No data can change while a script runs.
- * @limit kvstore: the running time of a script, in minutes | the script is ended, and changes nothing
+ * @limit kvstore: the running time of a script, in minutes | the script is aborted, and changes nothing
  */
 const MAX_MINUTES = 10;
 

@@ -27,8 +27,8 @@ const isPattern = (subscription: Subscription): subscription is Pattern => "glob
 export const FEW_CHANNELS = 1000;
 
 /**
- * @limit kvstore: the subscriptions of one client | further ones are refused. They are also refused once all clients'
- * subscriptions take `MAX_COMMAND_MIB` of memory
+ * @limit kvstore: subscriptions of one client | further subscriptions are refused. The memory of all clients'
+ * subscriptions is also limited, to `MAX_COMMAND_MIB`
  */
 const MAX_CLIENT_SUBSCRIPTIONS = 65_536;
 const TOO_MANY = new ReplyError("ERR too many subscriptions on one connection");
@@ -36,8 +36,8 @@ const NO_MEMORY = new ReplyError("ERR the subscriptions of all clients would nee
 
 /**
  * The maximum cost of matching one channel against all patterns, in passes over its name (`Glob.scans`).
- * @limit kvstore: subscribed patterns that begin with the same literal text and have `?`, `[`, `\` or several `*`. A
- * long pattern counts several times | PSUBSCRIBE is refused. Begin the patterns with different literal text
+ * @limit kvstore: subscribed patterns that share a literal prefix and contain `?`, `[`, `\` or several `*`. Long
+ * patterns count more than once | PSUBSCRIBE is refused. Give the patterns different literal prefixes
  */
 const MAX_SCANS = 4096;
 const TOO_MANY_SCANS = new ReplyError(

@@ -18,15 +18,15 @@ export type WatchedKey = readonly [key: Buffer, digest: Buffer, database: number
 
 /**
  * This and the next are more than one log entry can take.
- * @limit kvstore: the commands of a transaction | EXEC answers `EXECABORT`
+ * @limit kvstore: commands in one transaction | EXEC answers `EXECABORT`
  */
 const MAX_QUEUED = 65_536;
 /**
- * @limit kvstore: the size of all commands of a transaction. Its writes have a lower limit: about twice the largest
- * value | EXEC is refused
+ * @limit kvstore: the total size of a transaction's commands. The transaction's writes are limited to about twice
+ * `MAX_VALUE_MIB` | EXEC is refused
  */
 const MAX_QUEUED_BYTES = 128 * 1024 * 1024;
-/** @limit kvstore: the keys that one client watches | WATCH is refused */
+/** @limit kvstore: keys that one client watches | WATCH is refused */
 const MAX_WATCHED = 65_536;
 
 /** Copies a small argument, so that it does not keep the whole received chunk in memory. */

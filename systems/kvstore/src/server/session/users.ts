@@ -39,8 +39,8 @@ const USER_DELETED = new ReplyError("NOPERM this user does not exist any more");
 
 /**
  * The work limit for one command's ACL check, in steps of about a microsecond: a base, and more per argument.
- * @limit kvstore: the work of checking a command against its user's ACL patterns, in steps of about a microsecond. Each
- * argument allows a few more | the command is refused. Begin the patterns with different literal text
+ * @limit kvstore: the work of one command's ACL check, in steps of about a microsecond. Each argument raises the limit
+ * slightly | the command is refused. Give the user's ACL patterns different literal prefixes
  */
 const MAX_CHECK_STEPS = 30_000;
 const CHECK_STEPS_PER_WORD = 4;

@@ -39,8 +39,8 @@ type Run = (space: Keyspace, args: Args, query: Query) => Reply;
 export type Query = (space: ReadableKeyspace, name: string, args: Args) => Reply;
 
 /**
- * @limit kvstore: a string that APPEND, SETRANGE or SETBIT makes, or that a dump of Redis brings | the command or the
- * restore is refused
+ * @limit kvstore: a string built by APPEND, SETRANGE or SETBIT, or restored from a Redis dump | the command or restore
+ * is refused
  */
 export const MAX_VALUE_BYTES = 64 * 1024 * 1024;
 

@@ -10,8 +10,8 @@ import { refusal } from "./arguments.ts";
 
 /**
  * The maximum number of members that one command may read or write.
- * @limit kvstore: the elements that one SORT, union, intersection, difference, geo search or removal by range touches |
- * the command is refused. Do it in parts
+ * @limit kvstore: elements processed by one SORT, union, intersection, difference, geo search or range removal | the
+ * command is refused. Split it into smaller commands
  */
 const MAX_MEMBERS_AT_ONCE = 1_000_000;
 

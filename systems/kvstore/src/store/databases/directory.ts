@@ -21,7 +21,7 @@ import { EMPTY } from "../../buffers.ts";
 import { CollectionParts, PartsReader } from "../collections/parts.ts";
 import type { PartsTable, ReadablePartsTable } from "../keyspace.ts";
 
-/** @limit kvstore: databases; a store with shards has only database 0 | SELECT is refused */
+/** @limit kvstore: databases (only database 0 in a sharded store) | SELECT is refused */
 export const DATABASES = 16;
 export const MAIN_DB = 0;
 

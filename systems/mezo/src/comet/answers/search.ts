@@ -13,7 +13,7 @@ import { wholeBlock } from "./blocks.ts";
 import { inOrder, type Paging, pageOf, withinBounds } from "./paging.ts";
 import { positionOf, requireIndex, requireNoProof } from "./transactions.ts";
 
-/** @limit mezo: blocks that one search of CometBFT's RPC covers | the search is refused; give a range of heights */
+/** @limit mezo: blocks covered by one CometBFT RPC search | the search is refused. Specify a range of heights */
 const MAX_BLOCKS = 10_000;
 const MAX_FOUND = 100_000;
 const HASH_TAGS = ["tx.hash", "ethereum_tx.ethereumTxHash"];

@@ -16,8 +16,8 @@ export interface Withdrawal {
 }
 
 /**
- * @limit mezo: blocks in each window to which the bridge's `setOutflowLimit` applies | a withdrawal above the outflow
- * limit is refused until the next window begins
+ * @limit mezo: the period of the bridge's withdrawal limit (`setOutflowLimit`), in blocks | a new period begins, and
+ * the full withdrawal limit is available again
  */
 const WINDOW_BLOCKS = 25_000n;
 /** More withdrawals than any chain can make within a second. */

@@ -26,8 +26,8 @@ const description = struct({
 /** The limit for all texts together, as in mezod. */
 const MAX_DESCRIPTION_BYTES = 100;
 /**
- * @limit mezo: validators, however high the genesis sets `max_validators` | a further validator is refused. A chain
- * without the rule `validator-limit` accepts it, and then halts
+ * @limit mezo: validators, even if the genesis sets a higher `max_validators` | a further validator is refused. Without
+ * the rule `validator-limit`, the chain accepts the validator and then halts
  */
 const MAX_VALIDATORS = 1000;
 

@@ -18,8 +18,8 @@ export interface WatchedAddress {
 }
 
 /**
- * @limit mojave: deposit addresses that were asked for and never paid | the oldest is forgotten, and a payment to it
- * must be named with `moj_findDeposit`
+ * @limit mojave: deposit addresses that were requested but never paid | the oldest address is no longer watched. Report
+ * any payment to it with `moj_findDeposit`
  */
 const RING_SIZE = 250_000n;
 

@@ -11,13 +11,13 @@
 
 /**
  * In blocks of Bitcoin: about a week.
- * @limit mojave: blocks of Bitcoin for which a withdrawal's `maxfee` holds | the limit rises to a quarter of the
- * amount, if that is more
+ * @limit mojave: Bitcoin blocks until a withdrawal's `maxfee` expires | the fee limit rises to a quarter of the
+ * withdrawn amount, unless `maxfee` is higher
  */
 export const FEE_LIMIT_BLOCKS = 1_008;
 /**
  * A lower limit would hardly ever be met.
- * @limit mojave: the lowest `maxfee` of a withdrawal, in satoshis | the withdrawal is returned
+ * @limit mojave: minimum `maxfee` of a withdrawal, in satoshis | the withdrawal is refunded
  */
 export const MIN_FEE_LIMIT = 1_000n;
 const DEFAULT_SHARE = 4n;

@@ -16,7 +16,7 @@ export interface CallHandler extends StreamHandler {
 
 /**
  * The longest message that gRPC's clients accept.
- * @limit whitewater: one answer by gRPC | the call is refused; read with a limit, or with `RangeStream`
+ * @limit whitewater: one gRPC response | the call is refused. Set a `limit`, or use `RangeStream`
  */
 const MAX_ANSWER_BYTES = 2 ** 31 - 1;
 

@@ -19,7 +19,7 @@ export interface Http2Limits {
 }
 
 export const defaultLimits: Http2Limits = {
-  /** @limit whitewater: calls in progress on one gRPC connection | the call is refused, and the client may repeat it */
+  /** @limit whitewater: calls in progress on one gRPC connection | further calls are refused, and may be retried */
   maxStreams: 1000,
   maxMessageBytes: 2 * 1024 * 1024,
   maxQueuedBytes: 1024 * 1024,

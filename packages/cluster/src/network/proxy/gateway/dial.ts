@@ -9,8 +9,7 @@ const MAX_ATTEMPTS = 3;
 const CONNECT_TIMEOUT_MS = 5_000;
 /**
  * The maximum time without any data from the backend.
- * @limit the embedded cluster: the time for which an Ingress waits for data from a backend | the request fails with
- * status 504
+ * @limit the embedded cluster: how long an Ingress waits for data from a backend | the request fails with status 504
  */
 const READ_TIMEOUT_MS = 60_000;
 
