@@ -13,8 +13,8 @@
  *
  * @format backups: The archive
  * What a backup agent writes to a bucket or folder, below `SYSTEM/STORE/`. A named installation has its archive in
- * `installations/NAME/`. Whatever is encrypted has the format of age, version 1. An object of a later format is refused
- * by name, and retention leaves such a base backup alone.
+ * `installations/NAME/`. Encryption uses the age format, version 1. An object in a newer format is refused, with an
+ * error that names it. Retention never deletes a base backup in a newer format.
  * @since 0.2.0: format 1. Older releases can't read it, but `PROGRAM backups fetch` turns it into an ordinary backup.
  */
 

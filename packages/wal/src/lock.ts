@@ -4,7 +4,8 @@
  *
  * @format all systems: `folder.lock`
  * An empty file that the kernel locks, so that only one process uses the folder.
- * @since 0.2.0: older releases ignore it. They exclude a newer process only within one network namespace.
+ * @since 0.2.0: older releases ignore it. An older and a newer process lock each other out only if they share a network
+ * namespace.
  */
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, rm, stat } from "node:fs/promises";

@@ -4,13 +4,13 @@
  * manifest has no checksum of it. The envelope has one, and a restore checks every block against the tip's hash.
  *
  * @format backups: A range of a chain's blocks, `blocks/FIRST-LAST.PARENT.HASH.KEY.LEVEL.SIZE.blocks`
- * The name has the heights, digests of two block hashes and of the public keys, how often the range was merged, and its
- * size. The object is an envelope of the kind `CBLK`, whose body has each block after its length (uint32, big-endian),
- * oldest first.
+ * FIRST and LAST are heights. PARENT and HASH are digests of two block hashes, and KEY is a digest of the public keys.
+ * LEVEL counts the range's merges, and SIZE is its size. The object is an envelope (see below) of the kind `CBLK`. The
+ * body contains the blocks, oldest first, each prefixed with its length (uint32, big-endian).
  *
- * blockchain's blocks are as on the wire. mezo's are the RLP list of block and receipts, as in a backup's `chain`.
- * mojave's are an RLP list of that item, the seal, and the seal's CRC-32.
- * @since 0.3.0: the ranges. Release 0.2.0 refuses the backups that name them.
+ * blockchain's blocks use the wire format. A mezo block is an RLP list of block and receipts, as in a backup's `chain`.
+ * A mojave block is an RLP list of three items: that same block-and-receipts list, the seal, and the seal's CRC-32.
+ * @since 0.3.0: the ranges. Release 0.2.0 refuses backups that refer to ranges.
  */
 import { createHash } from "node:crypto";
 

@@ -1,8 +1,8 @@
 /**
  * @format backups: The envelope of segments, ranges of blocks and digests
- * Four letters for the kind, a byte for the format, a byte that is 1 if the body is encrypted, a SHA-256 of the
- * object's key and all other bytes, and the body. So damage shows without a private key. To read a body without
- * Coracle, pipe the object through `tail -c +39` and `age --decrypt`.
+ * The header has four letters for the kind, a byte for the format, a byte that is 1 if the body is encrypted, and a
+ * SHA-256. The body follows. The SHA-256 covers the object's key and all other bytes, so you can detect damage without
+ * a private key. To read a body without Coracle, pipe the object through `tail -c +39` and `age --decrypt`.
  */
 import { decrypt, encrypt } from "../encryption.ts";
 import { checksum, checkVersion, chunksOf, FORMAT_VERSION, readWhole, wrongChecksum } from "./objects.ts";

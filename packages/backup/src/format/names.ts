@@ -2,16 +2,16 @@
  * Names hold all that planning needs, so it takes few requests and no key. Parsers return undefined for a foreign name.
  *
  * @format backups: The objects below `SYSTEM/STORE/`
- * - `catalogue/`: the manifests of base backups, the store's owner and parents, and objects whose names record spans
- *   (runs of segments), gaps, sets of shards, lost objects, trial restores and mismatches.
+ * - `catalogue/`: the manifests of base backups, the store's owner and parents, and marker objects. The markers' names
+ *   record spans (runs of segments), gaps, sets of shards, lost objects, trial restores and mismatches.
  * - `bases/BASE/FILE`: a store's snapshot, or the files of a chain's backup folder.
  * - `log/SPAN/SEGMENT`, `log/SPAN/merged/SEGMENT`, `events/EVENTS`, `digests/DIGEST` and `blocks/RANGE`.
- * @since 0.3.0: the empty `*.hole`, `*.lost` and `*.trial` in `catalogue/`, and `merged/`, whose segments each repeat a
- * run of the span's own. Release 0.2.0 ignores them.
- * @since 0.5.0: a `*.span` has the `lineage` of its log, as JSON in format 1. Older releases read only its name, and
- * write it empty.
- * @since 0.5.0: the empty `*.mismatch` in `catalogue/`. Older releases ignore it, so they offer moments that are known
- * to be wrong.
+ * @since 0.3.0: the empty `*.hole`, `*.lost` and `*.trial` in `catalogue/`, and the folder `merged/`. Each segment in
+ * `merged/` duplicates consecutive segments of its span. Release 0.2.0 ignores all these.
+ * @since 0.5.0: a `*.span` has the `lineage` of its log, as JSON in format 1. Older releases read only the object's
+ * name, and write empty `*.span` objects.
+ * @since 0.5.0: the empty `*.mismatch` in `catalogue/`. Older releases ignore it, so they offer restore points whose
+ * data is known to be wrong.
  */
 import assert from "node:assert/strict";
 import type { Position } from "../source.ts";

@@ -2,12 +2,12 @@
  * ../succession/who-serves.ts says what follows from these records. No store can have the name of their folder.
  *
  * @format backups: `SYSTEM/_promotions/`
- * The records by which stores in different clusters agree on which of them serves: `*.claim`, `*.closed` and
+ * Stores in different clusters use these records to agree on which store serves clients: `*.claim`, `*.closed` and
  * `*.promoted`, as JSON in format 1. They are never changed or deleted.
  * @since 0.4.0: the folder. Older releases ignore it, so their agents don't close a store whose standby was promoted.
  * @since 0.5.0: a claim may have `signatures`, `endsAtMs`, `url`, `withdraws` and `callsOff`, and a `*.promoted` may
- * have `signatures`. Release 0.4.0 ignores these: it obeys every claim, and takes one that ends another for a claim of
- * the source. It also drops the `note` in kvstore's annotation `coracle.dev/closed`.
+ * have `signatures`. Release 0.4.0 ignores these: it obeys every claim, and mistakes a claim that cancels another for a
+ * claim by the source store. It also drops the `note` in kvstore's annotation `coracle.dev/closed`.
  * @since 0.5.0: a dry run may leave the empty object `probe`, which older releases ignore.
  */
 import { oneLineEach } from "@coracle/base/quote";

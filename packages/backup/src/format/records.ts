@@ -1,18 +1,19 @@
 /**
  * @format backups: Manifests, events, owners and parents
- * JSON with `format`, and a `sha256` of the object's key and content. They are never encrypted, because the agent,
- * which has no private key, reads them.
+ * JSON with `format`, and a `sha256` of the object's key and content. These objects are never encrypted, because the
+ * agent must read them and has no private key.
  * @since 0.3.0: `*.owner` and `*.parent`, and a manifest's `facts.holds` and `facts.anchor`. Release 0.2.0 ignores
- * them, and takes a fork for another store.
- * @since 0.3.0: a chain's manifest may have format 2, with `blocks`: the `file` that leaves out the blocks from `first`
- * to `last`, and the names of their `ranges`. mojave's file also lacks the seals of those blocks. `backups fetch` makes
- * it whole. Release 0.2.0 refuses such a backup, and deletes neither it nor its ranges.
+ * them, and mistakes a fork for an unrelated store.
+ * @since 0.3.0: a chain's manifest may have format 2, with the field `blocks`. It names a `file` that omits the blocks
+ * from `first` to `last`, and the `ranges` that contain those blocks. mojave's file also omits those blocks' seals.
+ * `backups fetch` reassembles the file. Release 0.2.0 refuses such a backup, and deletes neither the backup nor its
+ * ranges.
  * @since 0.4.0: an owner's `canClose`, the `certificates` of its location, and a parent's `promotion`. Older releases
- * ignore them, and take a promotion for a restore.
- * @since 0.4.0: the agent writes a `*.restored`, in the format of `*.parent`, for each restore in kvstore's log. It
- * counts only if no command has recorded that restore. Older releases ignore it.
- * @since 0.5.0: an owner's `closing` and `retentionMs`, and in a store's manifest an Ed25519 `signature` of its name
- * and `recipients`. Older releases ignore them.
+ * ignore them, and mistake a promotion for a restore.
+ * @since 0.4.0: the agent writes a `*.restored`, in the format of `*.parent`, for each restore in kvstore's log. The
+ * object is used only if no command has recorded that restore. Older releases ignore it.
+ * @since 0.5.0: an owner's `closing` and `retentionMs`. A store's manifest has an Ed25519 `signature` over its name and
+ * `recipients`. Older releases ignore these fields.
  */
 
 import { oneLine, oneLineEach } from "@coracle/base/quote";

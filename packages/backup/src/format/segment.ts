@@ -1,8 +1,8 @@
 /**
  * @format backups: A segment of the log
- * An envelope of the kind `CLOG`. Each entry in the body is its time (float64), its length (uint32), both big-endian,
- * and the system's command. Epoch and indexes are in the object's key. Nothing is compressed, because the agent may
- * share its cores with the members.
+ * An envelope of the kind `CLOG`. Each entry in the body consists of a big-endian time (float64) and length (uint32),
+ * followed by the system's command. Epoch and indexes are in the object's key. Nothing is compressed, because the agent
+ * may share CPU cores with the members.
  */
 import type { LogEntry } from "../source.ts";
 import { unwrap, wrap } from "./envelope.ts";

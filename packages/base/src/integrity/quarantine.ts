@@ -7,8 +7,8 @@
  * where it is. A crash in the middle of `setAside` leaves the phase `approved`, and the next start completes the move.
  *
  * @format all systems: `integrity.json` and `quarantine/`
- * The file has the known damage, the phase of its repair, and the count of repairs. `quarantine/N` has the files that a
- * repair replaced.
+ * The file records known damage, the phase of its repair, and the number of repairs. `quarantine/N` contains the files
+ * that a repair replaced.
  * @since 0.2.0: older releases ignore both, and serve the damaged data.
  */
 import { mkdir, readdir, readFile, rename, rm } from "node:fs/promises";

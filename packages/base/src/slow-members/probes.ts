@@ -3,7 +3,7 @@
  * where an unknown message would end its connection.
  *
  * @format all systems: `latency-probe.tmp`
- * 512 zeros, which a running member syncs to time its disk.
+ * 512 zeros. A running member syncs them to measure its disk's latency.
  * @since 0.3.0: older releases ignore it.
  */
 import { constants, type FileHandle, open, rm } from "node:fs/promises";

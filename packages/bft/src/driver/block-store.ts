@@ -1,8 +1,8 @@
 /**
  * @format mezo: The consensus log
  * A write-ahead log with a record for each decided block.
- * @since 0.3.0: a new block of up to 64 KiB is stored as the byte 0xFF and raw deflate. Older releases stop at the
- * chain's `blocks/` before they open this log.
+ * @since 0.3.0: a new block of up to 64 KiB is compressed with raw deflate, and prefixed with the byte 0xFF. Older
+ * releases fail on the chain's `blocks/` before they open this log.
  */
 import { join } from "node:path";
 import { deflateRawSync, inflateRawSync } from "node:zlib";

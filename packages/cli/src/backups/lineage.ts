@@ -15,8 +15,8 @@ const RECORD_TIMEOUT_MS = 90_000;
 const CHECK_TIMEOUT_MS = 15_000;
 /**
  * @format backups: A StatefulSet's annotation `coracle.dev/restored-from`
- * Notes a restore that no backup agent has recorded yet. It is on the first StatefulSet, so that it goes with the
- * installation.
+ * Notes a restore that no backup agent has recorded yet. The annotation is on the first StatefulSet, so that it is
+ * deleted with the installation.
  * @since 0.3.0: the annotation, which older releases ignore.
  */
 const RESTORED_ANNOTATION = "coracle.dev/restored-from";

@@ -48,9 +48,9 @@ export async function originOf(clusterRef: ClusterRef, { installation }: System,
 
 /**
  * @format backups: `coracle-origin`, in a folder of `coracle backup`
- * Names the cluster and the namespace that the backup is from, since all installations share one folder.
+ * Records the backup's cluster and namespace, because all installations save their backups in the same folder.
  * @since 0.1.0: the file, which older releases ignore.
- * @since 0.2.0: it also names the installation, if that has a name of its own.
+ * @since 0.2.0: for a named installation, the file also contains that name.
  */
 export const ORIGIN_FILE = "coracle-origin";
 

@@ -8,7 +8,8 @@ import { namespaceOf, ofKind, type SystemDeployment } from "./deployment.ts";
 
 /**
  * @format kvstore: A PVC's annotation `coracle.dev/abandoned`
- * Marks a PVC that had no pod when a recovery began its store anew on empty disks. Its value is the time of that.
+ * Marks a PVC that had no pod when a recovery restarted the store on empty disks. The value is the time of that
+ * recovery.
  * @since 0.5.0: the annotation, which older releases ignore.
  */
 export const ABANDONED_ANNOTATION = "coracle.dev/abandoned";

@@ -5,15 +5,15 @@
  * `coracle failure` refuses any `format` but 1. Times are milliseconds since the report's `startedAt`.
  *
  * - `failure.json` is written last. It has `format`, the `command`, `versions`, the `options` for another run, the
- *   number of `operations`, and the workloads' `rounds`, each with its `key` and the time up to which it was checked.
- *   After shrinking, `shrunk` has the earlier size and the repeats.
- * - `report.json` is the drill's report, in which a fault's `healedMs` is optional. After the drill of a chain, it has
- *   `results` and `exits`, and the folder has no `history.jsonl`.
+ *   number of `operations`, and the workloads' `rounds`. Each round has its `key`, and the time up to which it was
+ *   checked. After shrinking, `shrunk` records the original size, and how often reruns failed.
+ * - `report.json` is the drill's report, in which a fault's `healedMs` is optional. For a drill of a chain, the report
+ *   has `results` and `exits`, and the folder has no `history.jsonl`.
  * - `manifests/` has `objects.yaml`, and the settings of a user's service in `package.json`. `<redacted-N>` stands for
  *   a Secret's value.
  * @since 0.5.0: `<left-out-N>` stands for any other value that was left out. `config.yaml` has settings of the embedded
  * cluster, and `module/` the copy of a module. `failure.json` also has `leftOut`, `harmless` and `privateId`. Release
- * 0.4.0 can check such a folder, and needs `--manifests` to shrink it.
+ * 0.4.0 can check such a folder, but needs `--manifests` to shrink the failure.
  */
 import { createReadStream, createWriteStream } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";

@@ -3,8 +3,8 @@
  * not below `drills/`, since people upload their whole folder of reports.
  *
  * @format drills: `$CORACLE_HOME/left-out/PRIVATE_ID/`
- * What the folder of a failure leaves out: `values.json` by placeholders, and the `module-path`. Unless logs are
- * harmless, it also has the whole `logs/`, `history.txt` and `report.json`.
+ * What a failure's folder leaves out: `values.json`, with each placeholder's value, and `module-path`. Unless you
+ * declared logs harmless, this folder also contains the complete `logs/`, `history.txt` and `report.json`.
  * @since 0.5.0: the folder is written.
  */
 import { readFile } from "node:fs/promises";

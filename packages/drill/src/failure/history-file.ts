@@ -5,7 +5,8 @@
  * One operation in each line, in the order of the calls: `workload`, `client`, `member`, `key`, `input`, `commands`,
  * Redis' `replies`, `calledAt`, `endedAt`, `outcome` (`done`, `refused` or `unknown`), and `output` or `error`. Times
  * are milliseconds since the report's `startedAt`. `isLastWrite` marks a key's last acknowledged write, and
- * `isUnchecked` a failed call that the checker does not need. What JSON lacks is written as in `{"$bigint":"1"}`.
+ * `isUnchecked` marks a failed call that the checker does not need. Types that JSON lacks are written like
+ * `{"$bigint":"1"}`.
  */
 import { oneLine } from "@coracle/base/quote";
 import { DrillError } from "../errors.ts";

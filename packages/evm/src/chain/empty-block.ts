@@ -1,10 +1,11 @@
 /**
  * @format mezo and mojave: An empty block, in the table `header` of `blocks/`
- * An idle chain makes only blocks with an empty body. Each is stored as a quarter of its header, from which the other
- * parts follow. The row is one byte that no header begins with, and the header's fields in RLP. A field with its usual
- * value is replaced by an empty list, which no field can be.
+ * An idle chain makes only blocks with an empty body. Each such block is stored as just its header, shortened to a
+ * quarter of the normal size. The block's other parts are derived from the header. The row is a marker byte that no
+ * header begins with, then the header's fields in RLP. An empty list, which is never a valid field, stands for a
+ * field's usual value.
  * @since 0.3.0: this form. The first start converts the genesis block, and leaves other old blocks as they are. Older
- * releases then stop at their start, with an error about RLP. Backups and snapshots keep their format.
+ * releases then fail to start, with an error about RLP. Backups and snapshots keep their format.
  */
 import { createHash } from "node:crypto";
 import { ommersHashOf } from "../block/block.ts";

@@ -1,11 +1,11 @@
 /**
  * @format mezo and mojave: Pruned history, in `blocks/`, copies and backups
  * With `min-retain-blocks`, old blocks are deleted with their receipts and the index entries of their transactions. The
- * genesis block stays, and so do the headers of the 256 blocks before the oldest one: contracts can ask for their
- * hashes.
- * @since 0.1.0: pruning. Older releases open the folder as a chain that began with a copy, but refuse such copies and
- * backups. Their own copies lack the headers, so don't let a node join from them. An older sequencer of mojave can't
- * prove old batches.
+ * genesis block is kept. The headers of the 256 blocks before the oldest retained block are also kept, because
+ * contracts can read those blocks' hashes.
+ * @since 0.1.0: pruning. Older releases treat a pruned folder as a chain that started from a copy. They refuse pruned
+ * copies and backups. Copies made by older releases lack the 256 headers, so don't start a new node from such a copy.
+ * An older sequencer of mojave can't prove old batches.
  */
 import type { Hash } from "../types.ts";
 import type { StoredChain } from "./reader.ts";

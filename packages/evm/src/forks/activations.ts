@@ -18,7 +18,8 @@
  * at a time, so that a node knows beforehand which block is the last that it can execute.
  *
  * @format mezo and mojave: The schedule of rules
- * The first height of each rule, in the storage of the account `0x7b7c...0014` (mezo) or `0xffff...fffe` (mojave).
+ * The activation height of each hardfork rule, in the storage of the account `0x7b7c...0014` (mezo) or `0xffff...fffe`
+ * (mojave).
  * @since 0.2.0: the schedule. Older releases stop before the first block that changes it.
  */
 import { concat, EMPTY } from "../bytes/bytes.ts";

@@ -1,8 +1,8 @@
 /**
  * @format mezo and mojave: The rows of `blocks/` and `state/`
- * LMDB does not check what it reads, so a stored row is its value and a CRC-32 of key and value.
+ * LMDB does not check what it reads, so each value is stored with a CRC-32 of the key and value.
  * @since 0.2.0: the checksums, and the table `format`. The first start converts the folder, and older releases then
- * refuse it as that of another genesis. Backups and snapshots keep their format.
+ * refuse it, reporting a different genesis. Backups and snapshots keep their format.
  */
 import { crc32 } from "node:zlib";
 import type { Bytes } from "../types.ts";

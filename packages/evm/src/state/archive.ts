@@ -6,9 +6,9 @@
  *
  * @format mezo and mojave: An archive of old states, in `state/`
  * The table `index`, the rows `v`, and 24 bytes after the list of versions. A node writes them to keep more than 1,024
- * states. So does a sequencer of mojave whose `--batch_time` is longer than 278 blocks.
- * @since 0.1.0: the archive. Older releases open it with its last 16 states, and end it without freeing its space. A
- * newer release then begins another.
+ * states. A sequencer of mojave also writes them if its `--batch_time` is longer than 278 blocks.
+ * @since 0.1.0: the archive. Older releases see only the last 16 states, and abandon the archive without freeing its
+ * space. A newer release then starts a new archive.
  */
 import type { Bytes, Hash } from "../types.ts";
 import { hexOf, type RowKey, type RowReader } from "./rows.ts";

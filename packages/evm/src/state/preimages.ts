@@ -4,8 +4,8 @@
  *
  * @format mezo and mojave: The rows `p` of the development chain, `evm node --dev`
  * The addresses and slots whose hashes are the state's keys.
- * @since 0.1.0: the rows. Older releases ignore them. Once they have added accounts or slots, the chain can't be
- * dumped.
+ * @since 0.1.0: the rows. Older releases ignore them. Once an older release has added accounts or slots, the chain
+ * can't be dumped.
  */
 import { EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";

@@ -3,11 +3,11 @@
  *
  * @format all systems: The Lease's annotation `coracle.dev/in-sync` of kvstore and mojave
  * JSON with the id of the data, the epoch and the in-sync set.
- * @since 0.2.0: it has `committed`, `losslessSince` and `finalEpoch`, by which old disks are noticed. Older releases
+ * @since 0.2.0: the fields `committed`, `losslessSince` and `finalEpoch`, used to detect outdated disks. Older releases
  * drop these fields.
- * @since 0.2.0: the annotation `coracle.dev/in-sync-min` beside it says how many members must be in sync. Older
- * releases ignore it.
- * @since 0.5.0: it has `histories` and `begins`, which older releases ignore.
+ * @since 0.2.0: the annotation `coracle.dev/in-sync-min` records how many members must be in sync. Older releases
+ * ignore it.
+ * @since 0.5.0: the fields `histories` and `begins`, which older releases ignore.
  */
 
 import { type History, type HistoryOrigin, isLineage } from "@coracle/base/history";

@@ -3,9 +3,9 @@
  * disk space is low.
  *
  * @format all systems: A `log/` of kvstore or mojave that was cut on a full disk
- * Such a log begins right after the last entry that the state includes, until the state is written again.
- * @since 0.1.0: older releases empty this log and wait for a primary, so a single member never leads again. Before you
- * downgrade, let the newer release accept a write, and stop it.
+ * Until the member next saves its state, this log begins right after the last entry in the saved state.
+ * @since 0.1.0: older releases empty this log and wait for a primary, so a member without peers never leads again.
+ * Before you downgrade, let the newer release accept a write, then stop the member.
  */
 import type { Core } from "../core/core.ts";
 import type { Input } from "../core/types.ts";

@@ -6,14 +6,14 @@
  * installs a snapshot. So the file is written in a way that needs no extra space.
  *
  * @format all systems: `log/meta.json` of kvstore and mojave
- * The id of the member's data, its highest epoch, and the last in-sync set that it knew.
+ * The member's data id, highest epoch, and last known in-sync set.
  * @since preview 2: `lease` is the newest state of the Lease that the member saw. Older releases ignore it.
  * @since 0.2.0: `skipped` lists the entries that an operator has skipped, and `isAhead` marks a disk with writes that
  * the primary has lost. Older releases ignore both, and apply a skipped entry that is still in the log.
- * @since 0.4.0: `replaces` names the lost data that a restore has replaced. Older releases ignore it, so finish the
- * restore before a downgrade.
- * @since 0.5.0: `named` has the log's histories. Older releases ignore it. After one of them has led, a newer release
- * begins a history without a parent.
+ * @since 0.4.0: `replaces` identifies the lost data that a restore has replaced. Older releases ignore it, so finish
+ * the restore before a downgrade.
+ * @since 0.5.0: `named` lists the log's histories, which are like PostgreSQL's timelines. Older releases ignore it.
+ * After an older release has led, a newer leader starts a history with no parent history.
  */
 
 import { readFile } from "node:fs/promises";

@@ -9,7 +9,7 @@ export const INCARNATION_ANNOTATION = "coracle.dev/incarnation";
 export const HAND_TO_ANNOTATION = "coracle.dev/hand-to";
 /**
  * @format all systems: The Lease's annotation `coracle.dev/lease-uid` of kvstore and mojave
- * The uid of the object that the last holder wrote to. A copy of the Lease gets another uid, and is noticed by that.
+ * The Lease's uid, as recorded by its last holder. A copied Lease gets a new uid, so members can detect the copy.
  * @since 0.4.0: the annotation, which older releases ignore.
  */
 const UID_ANNOTATION = "coracle.dev/lease-uid";

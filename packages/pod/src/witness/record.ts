@@ -2,11 +2,11 @@
  * What the witness in the cluster records of a store, and what a member does about it. Pure.
  *
  * @format all systems: The witness, the ConfigMap `NAME-witness`
- * whitewater, mezo and blockchain record in it how far their data has come. The record is JSON under the key `store`.
- * blockchain has a further one for each node's wallets, under `keys.POD`.
+ * whitewater, mezo and blockchain record their latest log index or block height here. The record is JSON under the key
+ * `store`. blockchain adds a record for each node's wallets, under `keys.POD`.
  * @since 0.3.0: the ConfigMap, which older releases ignore.
- * @since 0.5.0: a chain's record has `block`. whitewater's has `log`, with its histories and its applied index, which
- * is valid for one `position`. Older releases raise only the position, which outdates these fields.
+ * @since 0.5.0: a chain's record has `block`. whitewater's record has `log`, with the histories and the applied index.
+ * `log` is valid for only one `position`. Older releases update only `position`, leaving the new fields outdated.
  */
 
 import { type History, isLineage, type LogCopy } from "@coracle/base/history";

@@ -4,7 +4,7 @@
  * unreadable mark only knows less, and writes need no sync.
  *
  * @format whitewater: `raft/committed`
- * How far this member's log is known to be committed: `crc32 u32 | index u48 | flags u8`.
+ * The last commit index that this member knows: `crc32 u32 | index u48 | flags u8`.
  * @since 0.2.0: the file, which older releases ignore.
  */
 import { constants, writeSync } from "node:fs";

@@ -8,7 +8,8 @@
  *
  * @format all systems: A StatefulSet's annotation `coracle.dev/guard-probes`
  * What the rollout guards have seen: a JSON list of `guard`, `atMs`, and the uids of `failing` and `passing` pods.
- * @since 0.4.0: the annotation. A guard of 0.3.0 ignores it, and may lift a newer guard's hold while both run.
+ * @since 0.4.0: the annotation. A guard of 0.3.0 ignores it, and may resume a rollout that a newer guard, running
+ * alongside, has paused.
  */
 import { isPodReady, mainContainerName } from "@coracle/kube";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";

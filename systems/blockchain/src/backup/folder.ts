@@ -2,9 +2,9 @@
  * Reads and checks a backup's folder.
  *
  * @format blockchain: The folder of a backup
- * It has `chain`, which begins with `coracle-chain 1`, and `secret.json`. Each node with such files adds
- * `POD.wallets.dat` and `POD.idempotency-keys.json`. `contents.json`, in format 1, lists them. A folder of saved keys
- * lacks `chain` and `contents.json`.
+ * It contains `secret.json` and `chain`. The file `chain` begins with `coracle-chain 1`. Each node adds
+ * `POD.wallets.dat` and `POD.idempotency-keys.json`, if it has these files. `contents.json` (format 1) lists the files.
+ * A backup of only the keys lacks `chain` and `contents.json`.
  * @since 0.2.0: the folder. Older releases have no restore.
  */
 import { createReadStream } from "node:fs";

@@ -8,8 +8,8 @@
  * @format blockchain: `filters/`
  * The block filters of a node with `BLOCKFILTERINDEX`.
  * @since preview 2: the folder, named `block-filters/`. Older releases ignore it.
- * @since 0.2.0: its present name, and the same checksums as in `chain/`. Older releases ignore it, and make their
- * filters anew.
+ * @since 0.2.0: the name `filters/`, and the same checksums as in `chain/`. Older releases ignore this folder, and
+ * rebuild their filters.
  */
 
 import type { Pace } from "@coracle/base/integrity";

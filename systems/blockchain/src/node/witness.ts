@@ -2,8 +2,9 @@
  * What the witness in the cluster records of a node: the chain, which all nodes share, and the node's own wallets.
  *
  * @format blockchain: `missing-blocks.json`, `missing-wallets.json` and `restored-at`
- * While a node lacks data, it keeps the witness's record in `missing-blocks.json` of the data folder, or in
- * `missing-wallets.json` of `wallets.dat.lock`. In both folders, `restored-at` has the time of the last restore.
+ * While a node lacks blocks, it saves the witness's record in `missing-blocks.json`, in the data folder. For missing
+ * wallets, it uses `wallets.dat.lock/missing-wallets.json`. In both folders, `restored-at` contains the time of the
+ * last restore.
  * @since 0.3.0: the files, which older releases ignore.
  */
 import { createHash } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * @format blockchain: `confirmed-words.json`, beside the wallets
- * Remembers for which wallets the user has confirmed a backup of the recovery phrase. Losing it costs nothing: the web
- * UI then asks again.
+ * Remembers for which wallets the user has confirmed a backup of the recovery phrase. If the file is lost, the web UI
+ * just asks again.
  * @since preview 2: the file, which older releases ignore.
  */
 import { dirname, join, resolve } from "node:path";

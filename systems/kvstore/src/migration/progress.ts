@@ -1,12 +1,12 @@
 /**
  * @format kvstore: The positions and notes of a live migration
- * What the follower keeps in each shard's record of the migration, as JSON: how far it has come, and its heartbeat.
+ * The follower stores its progress (*positions*) and its heartbeat as JSON, in each shard's record of the migration.
  * @since 0.2.0: older releases have no live migration.
  * @since 0.3.0: a position may have `marked` keys, `isMidKey` or `isScanned`, and the phase `inexact`. There are also
- * the notes `copy`, `copy-for-cutover` and `estimate`. Older members keep all these as they are. The commands of 0.2.0
- * don't cut over to such a copy, and its follower copies anew.
+ * the notes `copy`, `copy-for-cutover` and `estimate`. Older members preserve all these. The commands of 0.2.0 don't
+ * cut over to an inexact copy, and a follower of 0.2.0 restarts the copy.
  * @since 0.4.0: the note `exclude` is a list of patterns. Older members keep it, but the commands and the follower of
- * 0.3.0 ignore it. So use the commands and the follower of one release.
+ * 0.3.0 ignore it. So use commands and a follower from the same release.
  */
 
 import type { ReplicationPoint } from "../redis/replica-link.ts";

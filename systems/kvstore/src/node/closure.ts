@@ -10,7 +10,7 @@
  * @format kvstore: `closed.json`, and the Lease's annotation `coracle.dev/closed`
  * JSON that says why the store serves no clients after its standby was promoted.
  * @since 0.4.0: older releases ignore both, and serve clients.
- * @since 0.5.0: they may have the backup agent's `note`, which release 0.4.0 drops.
+ * @since 0.5.0: both may contain the backup agent's `note`, which release 0.4.0 drops.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -2,7 +2,8 @@
  * A member's part in START_FROM_BACKUP and STANDBY. server/first-load.ts explains the steps.
  *
  * @format kvstore: `awaits-backup`, and the Lease's annotation `coracle.dev/start-from-backup`
- * The empty file exists while a new store waits for its first backup. The annotation says how far the load has come.
+ * The empty file exists while a new store waits for the backup that it starts from. The annotation records the progress
+ * of loading that backup.
  * @since 0.2.0: older releases ignore both, and serve clients.
  */
 import { existsSync } from "node:fs";

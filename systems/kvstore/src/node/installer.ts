@@ -14,8 +14,8 @@
  * is enough for that, since the group that they replace has never served. Each of the others empties its disk, and copies.
  *
  * @format kvstore: `install/` and `installed/`
- * `install/receipt.json` names the last restore that the member has installed from the archive, and `install/copy/` is
- * an unfinished copy. `installed/` is the finished one, until the next start.
+ * `install/receipt.json` identifies the member's last restore from the archive. `install/copy/` contains an unfinished
+ * copy of the backup. `installed/` contains the finished copy until the next start.
  * @since 0.4.0: older releases ignore both folders. Finish the restore before a downgrade.
  */
 import { createHash } from "node:crypto";

@@ -4,23 +4,23 @@
  *
  * @format kvstore: The data file in `state/`
  * An LMDB file. Its format numbers come in pairs, and each `restore --replace` switches between the even number and the
- * odd one. A store has the lowest pair that can hold its data. Older releases refuse a format that they don't know.
- * From 4 on, a format lasts until the next FLUSHALL, unless its line below says otherwise.
- * @since preview 2: format 3. Older releases open only 2: back up and restore once more, or restore into an empty
- * folder.
- * @since preview 2: formats 4 and 5, from the first hash, list, set, sorted set or stream.
+ * odd one. A store uses the lowest pair that can hold its data. Older releases refuse a format that they don't know.
+ * Formats 4 and higher last until the next FLUSHALL, except as noted below.
+ * @since preview 2: format 3. Older releases open only format 2. To return to format 2, back up and restore once more,
+ * or restore into an empty folder.
+ * @since preview 2: formats 4 and 5, once you create a hash, list, set, sorted set or stream.
  * @since 0.1.0: formats 6 and 7, only while a log entry with more than 96 MiB of changes is partly written. To leave
- * them, start the newer release once, and stop it.
- * @since 0.1.0: formats 8 and 9, from the first write or swap of a database other than 0. If only database 0 has keys,
- * older releases can read the dump of `kvstore backup --format rdb`. Two more tables index the expiries in the other
- * databases; older releases ignore those tables.
- * @since 0.1.0: formats 10 and 11, from the first expiry of a hash's field, and for good once `SHARDS` is set.
- * @since 0.2.0: formats 12 and 13, from the first long string that is split into pieces (a head of kind 6, and pieces
- * of 16,352 bytes). They also begin with the first write that is new in Redis 8 or Valkey 9, with a live migration, and
- * with the sharding of a store whose database 0 was swapped. Older releases can read the dump of
+ * these formats, start the newer release, then stop it.
+ * @since 0.1.0: formats 8 and 9, once you write to or swap a database other than 0. If only database 0 has keys, older
+ * releases can read the dump of `kvstore backup --format rdb`. Two new tables index the expiries in databases other
+ * than 0. Older releases ignore those tables.
+ * @since 0.1.0: formats 10 and 11, once a hash field gets an expiry. Setting `SHARDS` enables them permanently.
+ * @since 0.2.0: formats 12 and 13, once a long string is split into a head row (kind 6) and pieces of 16,352 bytes. A
+ * store also switches to them when you use a write command or option that Redis 8 or Valkey 9 introduced, start a live
+ * migration, or shard the store after swapping database 0. Older releases can read the dump of
  * `kvstore backup --format rdb`.
- * @since 0.2.0: the row `time` of the table `facts` ends in a CRC-32 of the metadata. Older releases ignore it, and
- * drop it with their first write.
+ * @since 0.2.0: the row `time` of the table `facts` ends in a CRC-32 of the metadata. Older releases ignore the
+ * checksum, and drop it with their first write.
  */
 
 import { crc32 } from "node:zlib";

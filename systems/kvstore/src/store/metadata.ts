@@ -9,10 +9,10 @@
  *     0 (48 bit) | kind (8 bit) | name        text
  *     0 (48 bit) | kind (8 bit)               a version token ("mark"), new after each change
  *
- * @since preview 2: the scripts from SCRIPT LOAD, which backups have too.
- * @since 0.2.0: kinds 24 to 27 have the CONFIG values, and the stamps that order changes among shards, as JSON. They
- * are written once all members know them. Older releases ignore them, so the user `default` may do everything. Their
- * FLUSHALL and FLUSHDB remove these rows: send neither during a downgrade.
+ * @since preview 2: the scripts from SCRIPT LOAD. Backups also contain them.
+ * @since 0.2.0: kinds 24 to 27 store JSON: the CONFIG values, and version stamps that order changes across shards.
+ * These rows are written once all members support them. Older releases ignore them, so the user `default` may do
+ * everything. In older releases, FLUSHALL and FLUSHDB remove these rows, so send neither during a downgrade.
  */
 
 import { OK, type Reply } from "../reply.ts";

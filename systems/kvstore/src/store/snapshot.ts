@@ -12,13 +12,13 @@
  *             | "S" and "Q" as "R" and "P", of a restore that is under way
  *             | "E" number of rows (48 bit)                               last: without it the snapshot was cut short
  *
- * The header ends with optional items of length-prefixed JSON. From version 2 on, the first is the map of databases,
- * which may be null in versions 3 and 4. Then comes the state of restores in a snapshot for a replica, or null and the
- * slots in a shard's backup.
+ * The header ends with optional items of length-prefixed JSON. From version 2 on, the first item is the database map,
+ * which may be null in versions 3 and 4. In a snapshot for a replica, the state of restores follows. In a shard's
+ * backup, null and the shard's slots follow.
  * @since preview 2: frames with the rows of collections. Older releases refuse such a backup.
- * @since 0.1.0: version 2 for data of the formats 8 and 9, and version 3 for 10 and 11. A shard's header has its slots.
+ * @since 0.1.0: version 2 for `state/` formats 8 and 9, and version 3 for 10 and 11. A shard's header lists its slots.
  * Older releases refuse these versions.
- * @since 0.2.0: version 4 for data of the formats 12 and 13. Older releases refuse it.
+ * @since 0.2.0: version 4 for `state/` formats 12 and 13. Older releases refuse it.
  */
 
 import { crc32 } from "node:zlib";

@@ -1,20 +1,21 @@
 /**
  * @format kvstore: Guarded entries of `log/`
- * A member stops at an operation that it does not know. So each member tells the primary its version, and the primary
+ * A member stops at an operation that it does not know. So each member reports its version to the primary, which
  * refuses operations that an older member would not understand.
  * @since preview 2: `restore --replace`; changes of collections, function libraries and users; scripts from SCRIPT
  * LOAD. FLUSHALL and FLUSHDB are refused only while an older member is connected.
- * @since 0.1.0: consumers and pending entries from a dump of Redis or from RESTORE, and the check for keys that are in
- * several dumps.
- * @since 0.1.0: operations in databases other than 0, MOVE, SWAPDB, and COPY into another database.
- * @since 0.1.0: HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST; changes of a shard's slots, and moved rows.
- * @since 0.2.0: the commands of Redis 8 and Valkey 9. An older command with one of their new options has a name such as
- * `xadd-v2`.
+ * @since 0.1.0: a stream's consumers and pending entries, loaded from a Redis dump or by RESTORE; the check for keys
+ * that occur in several dumps.
+ * @since 0.1.0: operations in databases other than 0; MOVE; SWAPDB; COPY into another database.
+ * @since 0.1.0: HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST; changes of a shard's slots; rows moved between
+ * shards.
+ * @since 0.2.0: the commands of Redis 8 and Valkey 9. An existing command that uses a new option is logged under a name
+ * such as `xadd-v2`.
  * @since 0.2.0: setting the store's time back; a restored shard's adoption of lost slots (operation 40); splitting
  * strings (49); the steps of a live migration (50).
- * @since 0.4.0: resuming and suspending the upload of a restore (operations 41 and 42), and the mark after the number
- * of each of its parts.
- * @since 0.5.0: the change `confirm` of a shard's slots.
+ * @since 0.4.0: resuming and suspending the upload of a restore (operations 41 and 42), and the `mark` that follows
+ * each uploaded part's number.
+ * @since 0.5.0: the `confirm` step in changing a shard's slots.
  */
 
 export const STAGED_RESTORE_VERSION = 1;

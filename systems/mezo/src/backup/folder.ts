@@ -2,8 +2,7 @@
  * Reads and checks a backup's folder.
  *
  * @format mezo: `objects.json` in a backup
- * The validators' ConfigMaps and Secrets, under the names that the manifests give them, whatever the installation's
- * name.
+ * The validators' ConfigMaps and Secrets. They are saved under their default names, even for a named installation.
  * @since 0.2.0: the fields `spareSecrets`, `ethereum` and `checksum`, which older releases ignore.
  * @since 0.2.0: the Secret `mezo-faucet-keystore`. Older releases restore it, but don't use it.
  */

@@ -5,7 +5,7 @@
  *
  * @format mezo: The bridge's contract on Ethereum
  * @since 0.1.0: a newly deployed contract has version 2, with `handOver` and EIP-712 signatures. Older releases mint
- * its deposits, but sign withdrawals in a format that it refuses.
+ * coins for its deposits, but sign withdrawals in a format that the contract refuses.
  */
 import {
   type Address,

@@ -3,8 +3,8 @@
  * Encoded as RLP, like Ethereum's blocks. A vote without locks may carry facts about the contract instead.
  *
  * @format mezo: Votes and state under the rules `bridge-contract` and `withdrawal-settlement`
- * @since 0.2.0: vote extensions that begin with the byte 1, and AssetsBridge's slots `contract...`, `cancelled` and
- * `settled`. Older releases stop at the block that schedules such a rule.
+ * @since 0.2.0: vote extensions that begin with the byte 1, and AssetsBridge's storage slots `contract...`, `cancelled`
+ * and `settled`. Older releases stop at the block that schedules such a rule.
  */
 import { decodeRlp, EvmError, encodeRlp, toInteger } from "@coracle/evm";
 import type { Lock } from "./client.ts";

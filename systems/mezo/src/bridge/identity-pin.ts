@@ -1,7 +1,8 @@
 /**
  * @format mezo: `data/ethereum.json`
- * Pins a validator to one Ethereum chain and bridge contract: those that its genesis names and that it saw first.
- * @since 0.1.0: the file. Older releases ignore it, and follow any Ethereum.
+ * Pins a validator to one Ethereum chain and bridge contract: the first ones that the validator saw. They must match
+ * the genesis file.
+ * @since 0.1.0: the file. Older releases ignore it, and follow any Ethereum chain.
  */
 import { checkedJson, DamageError, parseCheckedJson } from "@coracle/base/integrity";
 import { codeOf, MezoError } from "../errors.ts";

@@ -3,7 +3,7 @@
  * mezod's format, with further fields in `app_state`.
  * @since 0.1.0: `evm.hardfork`, and in a new genesis `bridge.refused_recipients`. Older releases can't join such a
  * chain.
- * @since 0.2.0: `evm.rules` in a new genesis. Older releases compute another first block, and can't join the chain.
+ * @since 0.2.0: `evm.rules` in a new genesis. Older releases compute a different first block, and can't join the chain.
  * @since 0.2.0: `bridge.paused_revision`. Older releases ignore it, and so don't pause withdrawals after a restore.
  */
 import type { ExportedState } from "@coracle/evm";

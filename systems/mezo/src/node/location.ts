@@ -3,7 +3,7 @@
  * sidecar's settings too, so Ethereum would pay its withdrawals with the original's coins.
  *
  * @format mezo: `location` in the data folder
- * The namespace and the witness's name, by which a node notices that its disk was cloned.
+ * The namespace and the witness's name. A node uses them to detect that its disk was cloned.
  * @since 0.3.0: the file, which older releases ignore.
  */
 import { rm } from "node:fs/promises";

@@ -20,7 +20,7 @@ export const consensusFolder = (revision: number): string => (revision === 1 ? "
 
 /**
  * @format mezo: `missing-blocks.json` in the data folder
- * Has the witness's record, while the node knows that it lacks blocks which the chain has had.
+ * Contains the witness's record while the node knows that it is missing committed blocks.
  * @since 0.3.0: the file, which older releases ignore.
  */
 export const lossFileOf = (data: string): string => resolve(data, "missing-blocks.json");

@@ -1,8 +1,8 @@
 /**
  * @format mezo: `rules:N` in a block's `extraData`
- * Validators say in their blocks how many rules they have, like miners under BIP 9. So any node can tell who is ready
- * for a rule, without a connection to each of them.
- * @since 0.2.0: the signal. Older releases leave the field empty, and accept any.
+ * Validators signal in their blocks how many hardfork rules they support, like miners under BIP 9. So any node can tell
+ * which validators are ready for a rule, without connecting to each.
+ * @since 0.2.0: the signal. Older releases leave the field empty, and accept any value.
  */
 import { type ChainReader, type Header, listRules, type RuleStatus, toHex } from "@coracle/evm";
 import { MezoError } from "../errors.ts";

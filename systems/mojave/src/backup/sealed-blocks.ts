@@ -1,7 +1,8 @@
 /**
  * @format mojave: Blocks in the backup archive
- * Scheduled backups keep old blocks apart, each with its seal, as `[item of the chain's copy, seal, CRC-32 of the
- * seal]` in RLP. The backup's own file then lacks those blocks and the records of their seals.
+ * Scheduled backups store old blocks separately, each with its seal, as
+ * `[item of the chain's copy, seal, CRC-32 of the seal]` in RLP. The backup's own file then lacks those blocks and the
+ * records of their seals.
  */
 import { crc32 } from "node:zlib";
 import type { ArchivedBlocks } from "@coracle/backup/archive";

@@ -3,10 +3,10 @@
  * agree on it, and never fall back to their own key.
  *
  * @format mojave: Coins in vaults
- * With `CUSTODY`, which takes effect once no older sequencer follows, there are the records `custody`, `vault/`,
- * `late/` and `first-for-signers`, and a fifth field of `coin/`.
- * @since 0.1.0: previews must never lead. They can't pay, and give out the address of the sequencers' key, whose
- * deposits signers don't count.
+ * `CUSTODY` takes effect once no older sequencer follows the leader. It adds the records `custody`, `vault/`, `late/`
+ * and `first-for-signers`, and a fifth field of `coin/`.
+ * @since 0.1.0: previews must never lead. They can't pay withdrawals. They also give out the address of the sequencers'
+ * key, and signers don't count deposits to that address.
  */
 
 import { type Bytes, toHex } from "@coracle/evm";

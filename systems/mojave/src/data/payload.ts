@@ -3,19 +3,21 @@
  * hashes nor receipts, and without a validity proof nobody could check them.
  *
  * @format mojave: The blocks' data on Bitcoin
- * For data availability, Bitcoin gets only what executing the blocks can't reproduce. That is their time, their
- * epoch, their transactions and the bridge's mints.
+ * For data availability, Bitcoin gets only what executing the blocks can't reproduce. That means each block's time,
+ * epoch and transactions, and the bridge's mints.
  *
  *     payload = version | Brotli of the RLP list of the columns
  *
- * Like values are put side by side, so that they compress well although two thirds of a transfer are its signature:
+ * Similar values are grouped in columns. So the data compresses well, even though the signature makes up two thirds of
+ * a transfer:
  *
- * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, mints]. The
- *   transactions are only counted. A mint is [number, kind, recipient, gwei, the deposit or withdrawal it is for].
+ * - Column 0 has an RLP list for each block: [seconds since the block before, extra data, transactions, mints]. Here,
+ *   "transactions" is only a count. A mint is [number, kind, recipient, gwei, the deposit or withdrawal it is for].
  * - Column 1 has two bytes for each transaction: its type, and the number of its fields.
- * - Columns 2 + 2n and 3 + 2n have the fields that are nth from the end, in RLP: the first byte of each, and the rest.
- * @since 0.2.0: version 2, for blocks of which one changes the rules. Older releases stop before they execute any of
- * them.
+ * - Columns 2 + 2n and 3 + 2n contain each transaction's nth field from the end, in RLP. The former has the field's
+ *   first byte, and the latter its remaining bytes.
+ * @since 0.2.0: version 2, if one of the blocks changes the rules. Older releases stop before executing any block of
+ * that payload.
  */
 
 import { promisify } from "node:util";

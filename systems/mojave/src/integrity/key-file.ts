@@ -3,7 +3,7 @@
  * `FILE.check`. The key's own file keeps the format that other tools and earlier versions read.
  *
  * @format mojave: `signer.key.check` and `prover.key.check`
- * The fingerprint of the key beside it.
+ * Each file contains the fingerprint of the key file next to it.
  * @since 0.2.0: older releases ignore them.
  */
 import { hash } from "node:crypto";

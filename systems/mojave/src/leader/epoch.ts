@@ -1,6 +1,6 @@
 /**
  * @format mojave: A block's `extraData`
- * A block's `extraData` has the leader's epoch. The block's signature covers it, so nobody can forge it. The
+ * A block's `extraData` has the leader's epoch. The block's signature covers the epoch, so nobody can forge it. The
  * longer forms are used once nodes check blocks against Bitcoin (`checks/checker.ts`).
  *
  *     epoch                                                     up to 6 bytes
@@ -8,8 +8,8 @@
  *     epoch (6 bytes) | Bitcoin's height (4) | forced id (22)   in a block that deals with a forced transaction
  *     epoch (6 bytes) | Bitcoin's height (4) | change (10)      in a block that schedules or cancels rules
  *
- * In a valid chain the epoch never decreases, so a former leader can't continue it.
- * @since 0.1.0: the forms of 10 and 32 bytes. Nodes of previews stop at the first one.
+ * In a valid chain the epoch never decreases, so a former leader can't extend the chain.
+ * @since 0.1.0: the forms of 10 and 32 bytes. Nodes of previews stop at the first such block.
  * @since 0.2.0: the form of 20 bytes. Older releases stop before such a block.
  */
 import {

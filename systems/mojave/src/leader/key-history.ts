@@ -1,21 +1,23 @@
 /**
  * @format mojave: The key history
- * The history of the sequencers' key rotations, and the signatures ("seals") that carry it. The first account always
- * identifies the rollup. Each account signs a rotation that names the next:
+ * The history of the sequencers' key rotations. The sequencers' signatures ("seals") carry this history. The first
+ * account always identifies the rollup. Each account signs a rotation that names the next account:
  *
  *     first account (20 bytes) | account (20) | first height (8) | signature (65) | account | ...
  *
  * After a rotation, every seal of a block or a commitment ends with these bytes. So whoever knows the first account can
  * verify any seal, without the blocks before it.
  *
- * A takeover (`settlement/takeover.ts`) has, in place of the signature, its id (32) | its number (32) | 0xff. Anybody can
- * write that. So whoever verifies a seal must also compare the last of `successorsIn` with Bitcoin.
- * @since 0.1.0: a rotation adds the records `lineage` (on nodes too), `later-key/` and, until the leader takes it,
- * `next-key`. The key's generation becomes the last field of coins and transactions in `settlement`. Previews must
- * never lead: they seal with the old key, and can't commit. Their nodes, signers and `verify-l1` stop at the rotation.
- * `rotate-key` is refused while such a sequencer follows.
+ * A takeover (`settlement/takeover.ts`) replaces the signature with: takeover id (32) | takeover number (32) | 0xff.
+ * Anybody can write those bytes. So whoever verifies a seal must also check the history's last takeover
+ * (`successorsIn`) against Bitcoin.
+ * @since 0.1.0: a rotation adds the records `lineage` (on nodes too), `later-key/` and `next-key`. `next-key` exists
+ * until the leader switches to that key. The key's generation becomes the last field of coins and transactions in
+ * `settlement`. Previews must never lead: they seal with the old key, and can't make commitments. The previews' nodes,
+ * signers and `verify-l1` stop at the rotation. `rotate-key` is refused while any sequencer that follows the leader
+ * runs a preview.
  * @since 0.2.0: a takeover, with its number in `settlement`, and the records `takeover/` and `replaced`. Older releases
- * have stopped before, at the rule `takeover`.
+ * stop earlier, at the rule `takeover`.
  */
 import {
   type Address,

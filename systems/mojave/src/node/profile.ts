@@ -1,7 +1,7 @@
 /**
  * @format mojave: `profile.json` of a node or signer
- * A second copy of what a node can't get from its sources. Without it, a repaired node would trust the first signer
- * that it sees, accept a key that was rotated away, and be an archive no more.
+ * A second copy of the information that a node can't fetch again from its sources. Without this file, a repaired node
+ * would trust the first signing key that it sees, accept a retired key, and stop being an archive node.
  * @since 0.2.0: older releases ignore it.
  */
 import { readFile } from "node:fs/promises";

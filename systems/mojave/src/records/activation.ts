@@ -7,11 +7,11 @@
  * zeros.
  *
  * @format mojave: The checks against Bitcoin
- * New rollups have them, and others from `BITCOIN_CHECKS` on, which takes effect once no older sequencer follows. They
- * add credits of 0 gwei with the activation message, the sequencers' records `checks`, `claimed/` and those that begin
- * with `forced`, and a node's records `check/`.
- * @since 0.1.0: nodes of previews stop at the first `extraData` of 10 or 32 bytes, and their leaders ignore forced
- * transactions.
+ * New rollups have these checks. In existing rollups, `BITCOIN_CHECKS` enables them once no older sequencer follows the
+ * leader. Credits of 0 gwei carry the message that activates the checks. Sequencers add the records `checks`,
+ * `claimed/` and `forced*`. Nodes add the records `check/`.
+ * @since 0.1.0: nodes of previews stop at the first `extraData` of 10 or 32 bytes. Leaders that run a preview ignore
+ * forced transactions.
  * @since 0.2.0: `check/deposit/`, `check/successor/`, and `height` in `check/withdrawal/`, which older releases ignore.
  */
 import { type Address, concat, EMPTY, toInteger, toWord } from "@coracle/evm";

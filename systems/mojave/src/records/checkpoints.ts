@@ -4,8 +4,8 @@
  * block after the newest checkpoint of a proven height is ever deleted.
  *
  * @format mojave: `checkpoints/`
- * With `MIN_RETAIN_BLOCKS`, a sequencer keeps copies of earlier states here, and in its backups. Beside each file,
- * `HEIGHT.check` has its SHA-256.
+ * With `MIN_RETAIN_BLOCKS`, a sequencer keeps copies of earlier states here, and in its backups. `HEIGHT.check`
+ * contains each copy's SHA-256.
  * @since 0.1.0: previews ignore the folder, and keep a piece of each copy as an unused record.
  * @since 0.2.0: `HEIGHT.check`, which older releases ignore.
  */

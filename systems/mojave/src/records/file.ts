@@ -2,9 +2,10 @@
  * The file in which the records are stored. Reads throw DamageError.
  *
  * @format mojave: `records/`
- * An LMDB file of named values. A first row says that each value is followed by a CRC-32 of its name and itself.
- * @since 0.2.0: the checksums. The file is converted at the first start, after the chain. Older releases stop at the
- * chain before they open it.
+ * An LMDB file of named values. Each value is followed by a CRC-32 of the name and value. The first row marks this
+ * format.
+ * @since 0.2.0: the checksums. The file is converted at the first start, after the chain's database. Older releases
+ * fail on that database before they open this file.
  */
 import { join } from "node:path";
 import { damageIn, type Pace } from "@coracle/base/integrity";

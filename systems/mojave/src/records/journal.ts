@@ -5,10 +5,10 @@
  * entries always belong to the position.
  *
  * @format mojave: The records `journal/` of nodes and signers
- * A cache of what they have found in blocks.
+ * A cache of what a node or signer has found in blocks.
  * @since 0.2.0: older releases ignore them.
  * @since 0.3.0: `journal/milestones`, `journal/vault-state`, `journal/vault-books`, and `revision` in each journal.
- * Older releases stop at the chain before they open them.
+ * Older releases fail on the chain's database before they open these records.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

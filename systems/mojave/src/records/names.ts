@@ -2,21 +2,21 @@
  * The keys of all records in the sequencers' replicated database, and their writers. They are on disk: keep them.
  *
  * @format mojave: The sequencers' records
- * A sequencer keeps and ignores the records that it does not know.
+ * A sequencer preserves unknown records, but does not use them.
  * @since 0.1.0: `max-transaction-gas`, `bitcoin-chain`, `undone/`, `batch-wanted`, `bridge-problem/`,
  * `bridge-upgraded`, `rescan-trail`, the `rescanned-` records, `policy`, `minimum-tip`, `throttled`, `post/` and
  * `head/`. Previews drop the new fields of each transaction in `settlement`.
  * @since 0.1.0: `bridge-totals`, `withdrawal/`, `due/`, `ended/`, `pending/`, `mined/`, `spent/`, `merge-fee/`,
- * `unmatched/`, `next-indexed-withdrawal`, the `-deposit/` records, and a fourth field of `coin/`. A newer leader
- * derives them again after a preview has led.
+ * `unmatched/`, `next-indexed-withdrawal`, the `-deposit/` records, and a fourth field of `coin/`. After a preview has
+ * led, a newer leader rebuilds these records.
  * @since 0.2.0: `arriving/`, `found/`, `unswept/`, `swept/`, `forward/`, `forwarded-by/`, the `-address/` records,
- * `address-slot/`, `refund/`, `refund-order/` and `accepted-refund/`. Deposit addresses and refunds begin only once
- * `min-version` keeps older releases away.
+ * `address-slot/`, `refund/`, `refund-order/` and `accepted-refund/`. Deposit addresses and refunds begin only once the
+ * record `min-version` excludes older releases.
  * @since 0.2.0: `store-id`, `rule-request`, `commitment-wait`, `payout-wait`, `lent-coins`, `wasDeferred` and
- * `limitExpiry` in `due/`, and a fee limit as the eighth field of `withdrawal/`. Older releases stop before a
- * withdrawal can have a limit.
+ * `limitExpiry` in `due/`, and a fee limit as the eighth field of `withdrawal/`. Older releases stop before any
+ * withdrawal can have a fee limit.
  * @since 0.3.0: `stopped` (a reason, in UTF-8), `location` (`NAMESPACE/LEASE`) and `replace-order` (JSON with
- * `openUntil` or `ids`). Older releases ignore them, and go on.
+ * `openUntil` or `ids`). Older releases ignore them, and keep running.
  */
 import type { Records } from "./records.ts";
 

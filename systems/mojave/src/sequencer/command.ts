@@ -1,7 +1,7 @@
 /**
  * @format mojave: The sequencers' `log/`
  * Each entry is a command, encoded as a version, a kind and its content, in RLP.
- * @since 0.1.0: the senders of transactions follow the body of their entry. Previews recover them from the signatures.
+ * @since 0.1.0: an entry ends with its transactions' senders. Previews recover the senders from the signatures.
  * @since 0.2.0: once all sequencers are upgraded, an entry of version 2 writes the record `min-version`. Older releases
  * stop at that entry.
  */

@@ -1,6 +1,6 @@
 /**
  * @format mojave: A sequencer's snapshot
- * A snapshot of a sequencer's whole state, streamed to one whose disk is empty:
+ * A snapshot of a sequencer's whole state, streamed to a sequencer whose disk is empty:
  *
  *     [length (32 bits) | part in RLP]*    ["mojave", version, waiting transactions, CRC], then [name, value, CRC]*
  *     length 0
@@ -8,7 +8,7 @@
  *
  * Each CRC-32 covers all transactions and records up to it.
  * @since 0.2.0: the CRCs, which older releases ignore.
- * @since 0.2.0: version 2, once the records have `min-version`. Older releases refuse such snapshots and backups.
+ * @since 0.2.0: version 2, once the record `min-version` exists. Older releases refuse such snapshots and backups.
  */
 
 import { crc32 } from "node:zlib";

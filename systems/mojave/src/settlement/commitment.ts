@@ -1,8 +1,8 @@
 /**
  * @format mojave: A commitment on Bitcoin
- * One or more pairs of transactions. The commit pays to a Taproot output with one script, and the reveal spends that
- * output. Its witness is a signature of 64 bytes, the script, and a control block of 33 bytes with the leaf version
- * 0xc0.
+ * One or more pairs of transactions. The *commit* transaction pays to a Taproot output with one script, and the
+ * *reveal* transaction spends that output. The reveal's witness is a signature of 64 bytes, the script, and a control
+ * block of 33 bytes with the leaf version 0xc0.
  *
  *     script  = <key> OP_CHECKSIG OP_0 OP_IF "mojave" <up to 520 bytes>... OP_ENDIF
  *     pieces  = [content, seal]                                                     all in RLP
@@ -12,17 +12,17 @@
  *     part    = [] | [keccak-256 of all data, index, count, data]
  *
  * `content` and `batch` are nested as encoded strings. `after` is the number of the batch before the span, and `first`
- * the span's first height. The seal is the sequencers' signature (r, s, parity) of the keccak-256 of the list of
- * "mojave commitment", the key and the content, so nobody can publish a copy under another key. After a rotation, the
- * key history follows the seal, and is a fourth item of what it signs.
+ * the span's first height. The seal is the sequencers' signature (r, s, parity) of the keccak-256 of the list ["mojave
+ * commitment", key, content]. So nobody can publish a copy under another key. After a rotation, the key history follows
+ * the seal, and is the signed list's fourth item.
  *
- * A reveal counts only if it continues the chain of transactions (`settlement/reader.ts`), and a commitment once all
- * its parts have come in order. A later commitment to a batch replaces the earlier one, and all batches after it.
- * @since 0.1.0: spans, with data. New rollups have them, and others from `IDLE_COMMIT_TIME` or `BITCOIN_DATA` on, once
- * no older sequencer follows. Previews don't see them: `verify-l1` fails, and a leader commits the batches again,
- * without data.
- * @since 0.2.0: a reserve in a commit, and further inputs in a reveal. Older releases read them, but can't raise such a
- * reveal's fee.
+ * A reveal counts only if it continues the chain of transactions (`settlement/reader.ts`). A commitment counts once all
+ * its parts have appeared in order. A later commitment to a batch replaces the earlier one, and all batches after it.
+ * @since 0.1.0: spans, with data. New rollups use spans. In existing rollups, `IDLE_COMMIT_TIME` or `BITCOIN_DATA`
+ * enables spans once no older sequencer follows the leader. Previews don't see spans: `verify-l1` fails, and a leader
+ * that runs a preview commits the batches again, without data.
+ * @since 0.2.0: a commit may set aside a reserve coin, and a reveal may have extra inputs. Older releases read both,
+ * but can't raise such a reveal's fee.
  */
 import { type Address, type Bytes, decodeRlp, encodeRlp, type Hash, type Rlp, toCanonicalInteger } from "@coracle/evm";
 import { type Batch, decodeBatch, encodeBatch } from "../batch/batch.ts";

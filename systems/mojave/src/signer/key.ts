@@ -5,8 +5,8 @@
  * @format mojave: `signer.key`
  * The private key in hex. Beside it, a file `signer.key.exported-...` notes that a copy exists. A copy from
  * `export-key --with-custody` has a second line, `# CUSTODY=...`.
- * @since 0.2.0: the note, which older releases ignore, and the second line. They import a copy once that line is
- * removed.
+ * @since 0.2.0: the `exported` file and the second line. Older releases ignore the file. They can import a copy only if
+ * you remove the second line.
  */
 
 import { accessSync, constants, existsSync } from "node:fs";

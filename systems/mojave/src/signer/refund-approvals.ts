@@ -1,7 +1,7 @@
 /**
  * @format mojave: A signer's `refunds/`
- * The refunds that a signer's operator has approved: a file for each, with the address. An address has a checksum, so a
- * damaged file approves nothing. If a file is lost, the operator approves that refund again.
+ * The refunds that a signer's operator has approved: one file per refund, containing the refund's address. An address
+ * has a checksum, so a damaged file approves nothing. If a file is lost, the operator approves that refund again.
  * @since 0.2.0: older releases ignore it.
  */
 import { existsSync, readdirSync } from "node:fs";

@@ -2,8 +2,8 @@
  * Writes the store as an etcd database (bbolt), which the restore tools of etcd 3.4 and later accept.
  *
  * @format whitewater: A backup file
- * @since preview 2: it is etcd's snapshot file, and has the alarms. Older releases refuse it. They read the file of
- * `whitewater snapshot save --format whitewater`, but leave its alarms out.
+ * @since preview 2: etcd's snapshot format, including alarms. Older releases refuse it. They can read the output of
+ * `whitewater snapshot save --format whitewater`, but don't restore its alarms.
  */
 import { roleRecord, userRecord } from "../accounts/records.ts";
 import { type BucketItem, boltFile, type NestedBucket, pair } from "../bolt/write.ts";

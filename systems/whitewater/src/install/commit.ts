@@ -10,12 +10,12 @@
  * state, and is sent such a snapshot.
  *
  * @format whitewater: `install/`, and a restore with `isLocal`
- * Members that install a backup themselves keep a receipt in this folder, and for a while their copy. The keys of such
- * a restore are only in the snapshot, and not in the log.
- * @since 0.4.0: the folder, and such a restore, which needs all members. Older releases open the store once it serves,
- * and ignore the folder.
- * @since 0.5.0: a majority is enough for a promotion. A member of 0.4.0 that has missed it stops, and needs an empty
- * disk.
+ * In such a restore, each member loads the backup itself. This folder contains a record of the restore and,
+ * temporarily, the member's copy. The restored keys are only in Raft's snapshot, not in the log.
+ * @since 0.4.0: the folder, and such a restore, which needs all members. Older releases ignore the folder, and can open
+ * the store once it is serving clients.
+ * @since 0.5.0: promoting a standby needs only a majority. A member of 0.4.0 that missed the promotion stops, and needs
+ * an empty disk.
  */
 import type { Member, RaftMember } from "@coracle/raft";
 import { WhitewaterError } from "../errors.ts";

@@ -7,8 +7,8 @@
  * operator sets MEMBERS_PROOF=optional for a while.
  *
  * @format whitewater: `members-proof`
- * An empty file which says that this member requires proof of the members' secret.
- * @since preview 2: the file. Older releases ignore it, but are not let in by the others. So set
+ * If this empty file exists, peers must prove to this member that they know the shared secret.
+ * @since preview 2: the file. Older members ignore it, but the newer members reject those members. So set
  * `MEMBERS_PROOF=optional` before you downgrade.
  */
 

@@ -1,19 +1,20 @@
 /**
  * @format whitewater: The commands in the log
- * Each consists of one byte for its kind, and etcd's own message for the request, exactly as the client sent it if
- * possible. The entries of a restore, and command 15, are guarded only among the members that can be reached.
- * @since preview 2: the entries of `snapshot restore --replace`, at which older releases stop, and those of a restore
- * that keeps revisions and leases, which they refuse. They leave alarms out of what they restore.
+ * Each command is one byte for its kind, followed by etcd's request message. Where possible, the message is stored
+ * exactly as the client sent it. Restore entries and command 15 are guarded, but only reachable members are checked.
+ * @since preview 2: restore entries. Older releases stop at the entries of `snapshot restore --replace`. They refuse
+ * the entries of a restore that keeps revisions and leases. They don't restore alarms.
  * @since preview 2: changes of users and roles, and the sender of each command while authentication is on. Older
  * releases ignore both and admit everybody, so creating a user is guarded. To downgrade, use an empty disk and a
  * backup.
- * @since 0.2.0: each command begins with its time, as field 2047, a double of milliseconds. Older releases skip it.
- * @since 0.3.0: field 5 of `restoreFinish` marks the leases that the restore ends, which then end by ordinary
- * `leaseExpire` entries. Older releases ignore it.
- * @since 0.4.0: the `label` of a restore, by which an interrupted one goes on. Older releases ignore it.
- * @since 0.4.0: command 15 closes a store whose standby was promoted. Older releases ignore it, and serve.
- * @since 0.5.0: field 2 of command 15 is the backup agent's note, after a restore in place or a reopening. Older
- * members ignore it. An older standby stops, and asks for its upgrade.
+ * @since 0.2.0: each command begins with its time, as field 2047 (milliseconds, as a double). Older releases skip the
+ * field.
+ * @since 0.3.0: field 5 of `restoreFinish` marks the leases that the restore ends. Ordinary `leaseExpire` entries then
+ * remove those leases. Older releases ignore the field.
+ * @since 0.4.0: the `label` of a restore, used to resume it after an interruption. Older releases ignore it.
+ * @since 0.4.0: command 15 closes a store whose standby was promoted. Older releases ignore it, and serve clients.
+ * @since 0.5.0: field 2 of command 15 is the backup agent's note, written after a store is restored in place or
+ * reopened. Older members ignore it. An older standby stops, and asks to be upgraded.
  */
 
 import { accountCommands, splitAuthInfo } from "../accounts/commands.ts";

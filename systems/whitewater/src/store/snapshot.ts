@@ -3,12 +3,12 @@
  * and newer ones are left out.
  *
  * @format whitewater: Raft's snapshots
- * A member's whole state. It includes a restore that is under way, so that a member which starts from the snapshot can
- * apply the remaining parts of that restore.
+ * A member's whole state. It includes any unfinished restore, so that a member starting from the snapshot can apply
+ * that restore's remaining parts.
  * @since preview 2: users and roles, if there have ever been any. Older releases refuse such a snapshot, and don't
- * start. Nor can they go on with a restore that is in a snapshot.
+ * start. They also can't continue an unfinished restore from a snapshot.
  * @since 0.4.0: the `label` of a restore, and field 23 with the reason why the store is closed. Older releases ignore
- * both, and serve.
+ * both, and serve clients.
  * @since 0.5.0: field 30, with the backup agent's note. Older members ignore it, and an older standby stops.
  */
 import { crc32 } from "node:zlib";

@@ -2,7 +2,8 @@
  * The cluster's side of the file in which a pod records how to undo its changes.
  *
  * @format the embedded cluster: `live/journals/` and `fault-snapshots/`
- * The undo journals of `power-loss`, and the copies of `old-volume`. They hold data only while such a fault is armed.
+ * The undo journals of the fault `power-loss`, and the volume copies of the fault `old-volume`. They hold data only
+ * while such a fault is armed.
  * @since 0.2.0: each start of the cluster empties both folders.
  */
 import { createReadStream, statSync } from "node:fs";

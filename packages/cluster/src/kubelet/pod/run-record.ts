@@ -16,7 +16,7 @@ export interface PodRecord {
 /**
  * The latest run of one container.
  * @format the embedded cluster: A container's `run.json`
- * The record by which the next start of the cluster adopts a running container.
+ * When the cluster restarts, it uses this record to adopt a container that is still running.
  * @since 0.2.0: it has `spec.hasOwnNetwork` if the container runs in a network namespace. Older versions can't reach
  * such a container, so stop the cluster before a downgrade.
  */

@@ -18,7 +18,7 @@
  * process would add a hop to all traffic, and end with that process.
  *
  * @format the embedded cluster: `live/ports/`
- * With a single loopback address, symbolic links that map the cluster's addresses to ports of 127.0.0.1.
+ * If the machine has only one loopback address, symbolic links here map the cluster's addresses to ports of 127.0.0.1.
  * @since 0.1.0: older versions ignore the folder.
  */
 import fs from "node:fs";

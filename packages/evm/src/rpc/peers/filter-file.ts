@@ -2,8 +2,8 @@
  * Keeps the filters on disk, for a node without peers and for the day when all nodes stop at once.
  *
  * @format mezo and mojave: `filters.json`
- * In the data folder of a node with peers: the filters of all nodes behind its address, with a checksum. It is in no
- * backup, and is ignored if it is damaged.
+ * Nodes that share an address each keep this file in their data folder. It contains all those nodes' filters, and a
+ * checksum. It is not backed up, and is ignored if damaged.
  * @since 0.5.0: the file, which older releases ignore.
  */
 import { readFile } from "node:fs/promises";

@@ -1,7 +1,7 @@
 /**
  * @format blockchain: A UTXO snapshot
- * The file of Bitcoin Core 27's `dumptxoutset`: the block's hash (32 bytes), the number of coins (8), then each coin
- * after its txid (32) and index (4), sorted by outpoint.
+ * The file of Bitcoin Core 27's `dumptxoutset`: the block's hash (32 bytes), the number of coins (8), then the coins,
+ * sorted by outpoint. Each coin is preceded by its txid (32) and index (4).
  * @since preview 2: the file, which older releases can't read.
  */
 

@@ -8,19 +8,19 @@
  * agree.
  *
  * @format blockchain: `chain/`
- * A LevelDB, whose keys begin with the letter of their table. If a release refuses the folder, delete it, and the node
- * fetches the chain again.
- * @since preview 2: format 3, from the first pruned block on. The table `h` then has the headers and sizes of pruned
- * blocks, and `k` those of their transactions that wallets need. Older releases refuse it.
- * @since preview 2: format 3 also from loading a snapshot until all blocks before it are checked, with the snapshot's
- * state, the coins of the checked blocks (`C`), and the scripts with coins in the snapshot (`S`). Afterwards it is 2
- * again, unless the chain is pruned.
+ * A LevelDB, whose keys begin with the letter of their table. If a release refuses the folder, delete the folder. The
+ * node then fetches the chain again.
+ * @since preview 2: format 3, once a block is pruned. Table `h` stores the headers and sizes of pruned blocks. Table
+ * `k` stores the pruned transactions that wallets need. Older releases refuse format 3.
+ * @since preview 2: loading a UTXO snapshot also selects format 3, until all earlier blocks are checked. The database
+ * then stores the snapshot's state, the coins of the checked blocks (`C`), and the scripts with coins in the snapshot
+ * (`S`). Afterwards the format returns to 2, unless the chain is pruned.
  * @since 0.2.0: a CRC-32C after each value, the rows `\0checksums` and `!sums`, and the file `durable-end`. The first
  * start converts the folder, and older releases then refuse it.
- * @since 0.3.0: the old headers of the active chain by height (`i`) and by hash (`j`), those of other branches at these
- * heights (`l`), the row `!archived`, and a mining address's rewards (`w`) and other transactions (`W`). All are
- * derived from the other tables, at the first start and as blocks get old. Older releases ignore them, and they are
- * made anew if a reorg has outdated them meanwhile.
+ * @since 0.3.0: the row `!archived`, and five tables. `i` and `j` store the active chain's old headers, by height and
+ * by hash. `l` stores other branches' headers at those heights. `w` stores a mining address's rewards, and `W` its
+ * other transactions. All are derived from the other tables, at the first start and as blocks age. Older releases
+ * ignore them. If a reorg outdates them during a downgrade, the newer release rebuilds them.
  */
 import { sha256 } from "../../primitives/hash.ts";
 

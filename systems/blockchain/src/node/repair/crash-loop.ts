@@ -1,7 +1,7 @@
 /**
  * @format blockchain: `short-runs`
- * Counts the runs that crashed soon after their start. LevelDB may abort on a corrupt table, each time before the
- * scrubber has come to it.
+ * Counts the runs that crashed soon after their start. A corrupt table can make LevelDB abort every run before
+ * scrubbing finds the damage.
  * @since 0.2.0: the file, which older releases ignore.
  */
 import { appendFile, rm, stat } from "node:fs/promises";

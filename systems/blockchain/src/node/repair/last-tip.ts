@@ -1,6 +1,6 @@
 /**
  * @format blockchain: `last-tip.json`
- * Notes outside the database how far the chain has come, so that a repair never settles for a shorter one.
+ * Records the chain's tip outside the database, so that a repair never accepts a shorter chain.
  * @since 0.2.0: the file, which older releases ignore.
  */
 import { readFile } from "node:fs/promises";

@@ -2,7 +2,7 @@
  * Moves a chain that was fetched anew into the place of the damaged one.
  *
  * @format blockchain: `repair/`
- * Has the chain and the filters that a damaged node fetches anew, until they replace the damaged ones.
+ * A damaged node downloads the chain and filters into this folder. The new files then replace the damaged ones.
  * @since 0.2.0: the folder, which older releases ignore.
  */
 import { existsSync } from "node:fs";

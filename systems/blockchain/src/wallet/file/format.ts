@@ -1,9 +1,10 @@
 /**
  * @format blockchain: The wallet file, and its backups
- * A first line with name, version, and the length and SHA-256 of the rest, then JSON. A file that is incomplete,
- * altered, of a later version or of another kind is refused with the reason and left unchanged.
- * @since preview 2: version 2, once a wallet in the file has imported descriptors, no private keys, `legacy` or
- * `p2sh-segwit` addresses, or `avoid_reuse`. Older releases refuse the file.
+ * The first line contains the format's name and version, and the length and SHA-256 of the JSON that follows. A node
+ * refuses a file that is incomplete, altered, of a later version or of another kind. It reports why, and leaves the
+ * file unchanged.
+ * @since preview 2: version 2, once any wallet in the file lacks private keys, or uses imported descriptors,
+ * `avoid_reuse`, or `legacy` or `p2sh-segwit` addresses. Older releases refuse the file.
  */
 
 import { createHash } from "node:crypto";

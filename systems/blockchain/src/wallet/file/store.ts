@@ -104,7 +104,7 @@ async function readFor(network: string, path: string): Promise<WalletDocument> {
 
 /**
  * @format blockchain: `wallets.dat.lock/has-wallets`
- * An empty file that tells a lost wallet file from one that never existed.
+ * An empty file that distinguishes a lost wallet file from one that never existed.
  * @since 0.2.0: the file, which older releases ignore.
  */
 const markerOf = (path: string): string => join(`${path}.lock`, "has-wallets");

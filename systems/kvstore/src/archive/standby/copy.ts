@@ -3,7 +3,8 @@
  * it: nothing expires, and nothing is evicted.
  *
  * @format kvstore: `install-standby/`
- * A numbered folder has a standby's copy, and `standby.json` says which history of the source it follows.
+ * A numbered folder contains a standby's data. `standby.json` records which of the source store's histories the standby
+ * follows.
  * @since 0.4.0: older releases ignore the folder, and serve clients an empty store. Don't downgrade a standby.
  */
 import { createHash } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * @format kvstore: The folder of `kvstore migrate follow`
- * Each primary of the source has a subfolder `spool-STREAM`. Its file `dump` is the RDB dump, in blocks with checksums.
- * Each record of its `log/` is a line of JSON, and then bytes of the replication stream.
+ * Each source primary has a subfolder `spool-STREAM`. There, `dump` is the RDB dump, in blocks with checksums. Each
+ * record in `log/` is a line of JSON, followed by bytes of the replication stream.
  * @since 0.2.0: older releases have no such command.
  */
 import { existsSync } from "node:fs";

@@ -6,11 +6,11 @@
  * members follow. Each member also keeps the layout on its disk, in case the Lease is lost.
  *
  * @format kvstore: `shard.json`, and the layout in the Lease's annotations
- * The file beside `state/` has the member's shard and the layout. The annotations are `coracle.dev/shards` and
- * `coracle.dev/members-per-shard`.
+ * The file, next to `state/`, records the member's shard and the shard layout. The annotations are `coracle.dev/shards`
+ * and `coracle.dev/members-per-shard`.
  * @since 0.1.0: older releases ignore them.
- * @since 0.2.0: the field `statefulSetPerShard`, and the annotation `coracle.dev/statefulset-per-shard`. With that
- * layout, older releases don't start the members of shard 1 and above.
+ * @since 0.2.0: the field `statefulSetPerShard`, and the annotation `coracle.dev/statefulset-per-shard`. With one
+ * StatefulSet per shard, older releases don't start the members of shard 1 and above.
  */
 
 export interface Layout {

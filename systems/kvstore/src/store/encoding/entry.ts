@@ -8,11 +8,12 @@
  *     version (1) | time in ms (48 bit) | operation*
  *     operation = [20 | 1 | 1 | database (8 bit)] | code (8 bit) | argument count (varint) | (length (varint) | bytes)*
  *
- * The optional prefix selects a database. It is encoded as operation 20, so earlier versions stop at it as unknown.
- * @since 0.1.0: an argument tells FLUSHDB from FLUSHALL. Older releases ignore it, which does no harm while there is
- * only database 0.
- * @since 0.1.0: a first operation that removes no keys marks the entry as long. Older releases apply such an entry on
- * the thread that serves clients.
+ * The optional prefix selects a database. It is encoded as operation 20, so releases that don't know that operation
+ * stop there.
+ * @since 0.1.0: an argument distinguishes FLUSHDB from FLUSHALL. Older releases ignore it, which does no harm while
+ * there is only database 0.
+ * @since 0.1.0: a long entry begins with a marker: an operation that removes no keys. Older releases apply such an
+ * entry on the thread that serves clients.
  */
 
 import { allocate, allocateWithHeadroom } from "../../buffers.ts";

@@ -10,8 +10,8 @@
  *     0 (48 bit) | 20 | "p" | stream   a position: its time (48 bit) and text
  *     0 (48 bit) | 20 | "n" | name     a note, likewise
  *
- * @since 0.2.0: a migration gives the data the format 12 or 13, which older releases refuse. That holds even with
- * `SPLIT_STRINGS=false`, and until the first FLUSHALL or restore after the migration has ended.
+ * @since 0.2.0: a migration switches `state/` to format 12 or 13, even with `SPLIT_STRINGS=false`. Older releases
+ * refuse these formats. The format lasts until the first FLUSHALL or restore after the migration ends.
  */
 import { EMPTY } from "../../buffers.ts";
 import { CollectionParts, isSystemRow, PartsReader } from "../collections/parts.ts";

@@ -9,7 +9,7 @@
  *     0 (48 bit) | 16                      the record, as JSON
  *     0 (48 bit) | 17 | batch (48 bit)     a piece of a large value that is being moved to this shard
  *
- * @since 0.1.0: they give the data at least the format 10 or 11, which older releases refuse.
+ * @since 0.1.0: these rows switch `state/` to at least format 10 or 11, which older releases refuse.
  * @since 0.5.0: the record has `history`, which older releases ignore.
  */
 

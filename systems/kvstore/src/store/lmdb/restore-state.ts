@@ -1,11 +1,11 @@
 /**
  * @format kvstore: The record of an unfinished restore
- * JSON in `state/` and in snapshots: how far the upload of a restore has come, and the outcomes of the last finished
- * ones.
+ * JSON in `state/` and in snapshots: the progress of a restore's upload, and the outcomes of the last finished
+ * restores.
  * @since 0.4.0: `isResumable`, `isSuspended` and `mark`. Older releases ignore them, and discard the upload at the next
  * election.
- * @since 0.4.0: `unindexed`, only in `state/`, names the staged keys that the expiry index may lack. Older releases
- * keep it until they discard the upload.
+ * @since 0.4.0: `unindexed`, only in `state/`, identifies uploaded keys that may be missing from the expiry index.
+ * Older releases keep the field until they discard the upload.
  */
 import type { TableSet } from "./lmdb-file.ts";
 

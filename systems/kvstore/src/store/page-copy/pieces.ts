@@ -1,15 +1,16 @@
 /**
  * @format kvstore: A page copy, `data.kvpages`
- * The stream that new disks and base backups get.
+ * The stream that copies the data to a new disk or a base backup.
  *
  *     stream = "KVPAGES" | version (8 bit) | piece*
  *     piece  = CRC-32 of the rest | number | payload length (32 bit each) | payload
  *
- * The version is 1. Piece 0 has the header as JSON, with the page size and LMDB's format; a copy with another format of
- * LMDB is refused. An empty piece is the last. The others have a new data file from its page 5 on, each but the last
- * 256 KiB of it. A checksum goes on from the one before it, so pieces of two copies can't be mixed.
- * @since 0.4.0: older commands say that the base backup has no `data.kvsnapshot`. Older members and agents get that
- * form instead, and open a `state/` that was made from pages.
+ * The version is 1. Piece 0 is a JSON header with the page size and LMDB's format. A copy in another LMDB format is
+ * refused. The following pieces contain a new data file, starting at page 5. Each contains 256 KiB, except the file's
+ * last piece. An empty piece ends the stream. Each checksum is seeded with the previous one, so pieces of two copies
+ * can't be mixed.
+ * @since 0.4.0: older commands report that the base backup has no `data.kvsnapshot`. Older members and agents are sent
+ * a snapshot instead. Older members can open a `state/` built from a page copy.
  */
 import { LMDB_FORMAT, PAGE_SIZES } from "@coracle/base/lmdb";
 import type { Position } from "@coracle/lease-log";

@@ -5,7 +5,7 @@
  * the cursor. `step` moves the cursor, and `mirror` repeats the changes that a commit has made before it.
  *
  * @format kvstore: `state/compacting/`
- * The unfinished copy of a compaction, which the next start removes.
+ * The unfinished copy that a compaction writes. The next start removes it.
  * @since 0.3.0: older releases ignore it, so delete it yourself after a downgrade.
  */
 import { closeSync, fsyncSync, openSync, renameSync } from "node:fs";

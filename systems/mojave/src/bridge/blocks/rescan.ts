@@ -8,8 +8,8 @@
  * @format mojave: A rescan across vaults
  * If the coins have moved to another vault, a rescan of Bitcoin also writes the records `rescanned-vault/`, and the
  * field `vault` in `rescanned-coin/` and `rescanned-spending/`.
- * @since 0.1.0: previews must not lead until the rescan ends. They know only the first vault, so withdrawals that a
- * later vault has paid would become due again, and deposits to it would count as undone.
+ * @since 0.1.0: previews must not lead until the rescan ends. They know only the first vault. So withdrawals that a
+ * later vault has paid would become due again, and deposits to a later vault would count as undone.
  */
 import { areEqual, type Bytes, fromHex, toHex } from "@coracle/evm";
 import { type BitcoinBlock, outpointOf, timeOf } from "../../bitcoin/block.ts";

@@ -1,23 +1,25 @@
 /**
  * @format mojave: A payout on Bitcoin
- * A payout, the bridge's Bitcoin transaction, has a tag with the numbers of the withdrawals that it is for. So its
- * meaning survives a restore of older records, and anybody can audit it. Like Lightning's commitments, it uses two
- * fields that it has anyway:
+ * A payout, the bridge's Bitcoin transaction, is tagged with the numbers of its withdrawals. So anybody can audit the
+ * payout, and the bridge recognizes it even after restoring older records. As in Lightning's commitments, the tag uses
+ * two existing transaction fields:
  *
- * - The lock time is 500,000,000 plus the first number. That is a time long past, which locks nothing.
- * - The first input's sequence is 2^31 plus a detail. That bit turns off relative locks (BIP 68), and the transaction
- *   stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a UTXO
- *   consolidation, it is the fingerprint of the withdrawal that pays the fee.
+ * - The lock time is 500,000,000 plus the first withdrawal's number. That is a time long past, which locks nothing.
+ * - The first input's sequence is 2^31 plus a value called the *detail*. Bit 31 turns off relative locks (BIP 68), and
+ *   the transaction stays replaceable (BIP 125). For payments, the detail is the last number minus the first. For a
+ *   UTXO consolidation, it is the fingerprint of the withdrawal that pays the fee.
  *
- * A move of coins to another vault (bridge address) has the first number `VAULT_MOVE`, and one output. When the coins
- * leave the sequencers' key, its detail is the first withdrawal that the signers pay.
+ * A transaction that moves coins to another vault (bridge address) has one output, and uses `VAULT_MOVE` as the first
+ * number. If the coins leave the sequencers' key, the detail is the number of the first withdrawal that the signers
+ * pay.
  *
- * Payments are in the order of their numbers, and the change comes last.
- * @since 0.1.0: the tag, and consolidations. A preview goes on with the payout that is under way. Withdrawals that were
- * passed over wait for a newer leader.
- * @since 0.2.0: refunds, with the lock time 999,999,998. Older nodes ignore them, and older signers take one from the
- * vault for a shortfall.
- * @since 0.2.0: a payout's child (CPFP). An older audit takes its first output for a payment.
+ * The outputs are ordered by withdrawal number, and the change output comes last.
+ * @since 0.1.0: the tag, and consolidations. A leader that runs a preview continues the current payout. Skipped
+ * withdrawals wait for a newer leader.
+ * @since 0.2.0: refunds, with the lock time 999,999,998. Older nodes ignore them, and older signers mistake a refund
+ * from the vault for a shortfall.
+ * @since 0.2.0: a payout's child transaction (CPFP). An older release's audit mistakes the child's first output for a
+ * payment.
  */
 import { createHash } from "node:crypto";
 import type { Bytes } from "@coracle/evm";

@@ -6,8 +6,8 @@
  * 3. The snapshot is replaced as a whole, never by one that is ahead of the durable log.
  *
  * @format whitewater: `install-standby/`
- * A standby's copy: a `snapshot`, and a `log/` whose record N + 1 has the term (a double) and the command of the
- * source's entry N.
+ * A standby's data: a `snapshot` and a `log/`. Record N + 1 of `log/` contains the term (a double) and command of the
+ * source store's entry N.
  * @since 0.4.0: the folder, which older releases ignore.
  */
 import { createReadStream } from "node:fs";
