@@ -98,7 +98,7 @@ export function limits(files = allSources()) {
     return [what, `[${withUnit(name, evaluate(expression, file, files))}](../../${pathOf(file)})`, beyond];
   };
   return [
-    "A request that is refused for its size changes nothing. Where a row names a setting, the figure is its default.",
+    "A request that is refused for its size changes nothing. If a row has a setting in parentheses, the limit shown is that setting's default.",
     ...bySection(tagsIn(files, "limit"), (tags) => [
       table(["what", "limit", "beyond it"], tags.map(rowOf).sort(byFirstCell)),
     ]),
@@ -116,7 +116,7 @@ export function storedFormats(files = allSources()) {
     ];
   };
   return [
-    "What the files on a volume and in an archive are, since which [release](upgrade-notes.md#releases) they are written, and what older releases do with them. Formats that are not listed have not changed since the first preview. A release that refuses data leaves it unchanged. A *guarded* log entry would stop an older member, so it is written only once all members know it.",
+    "This page describes the files on a volume and in an archive. Each entry gives the [release](upgrade-notes.md#releases) that introduced the format, and what older releases do with it. Formats that are not listed have not changed since the first preview. A release that refuses data leaves it unchanged. A *guarded* log entry is written only once all members support it, because it would stop an older member.",
     ...bySection(tagsIn(files, "format"), (tags) => tags.flatMap(entryOf)),
   ];
 }
