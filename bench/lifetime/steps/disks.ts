@@ -87,17 +87,20 @@ export async function revertOne({ site }: Life, ordinal: number, snapshot?: Snap
   await withFault(site, "pause", [member], () => revert(disk, snapshot).then(() => site.deletePod(member, 1)));
 }
 
-/** Just so many members lose their disks that the others are no majority. */
-export async function emptyMost(life: Life, first: number): Promise<void> {
-  const { site } = life;
-  const all = await disksOf(site);
-  const count = site.members.length;
-  const ordinals = Array.from({ length: Math.ceil(count / 2) }, (_, at) => (first + at) % count);
-  const members = ordinals.map((ordinal) => site.members[ordinal] as Member);
+/** They crash, and come back with empty disks. */
+export async function emptyDisks(site: Site, members: readonly Member[]): Promise<void> {
+  const disks = await disksOf(site);
   await withFault(site, "pause", members, async () => {
-    for (const disk of all) if (ordinals.includes(disk.ordinal)) await revert(disk, undefined);
+    for (const disk of disks)
+      if (members.some(({ name }) => name.endsWith(`-${disk.ordinal}`))) await revert(disk, undefined);
     await Promise.all(members.map((member) => site.deletePod(member, 1)));
   });
+}
+
+/** Just so many members lose their disks that the others are no majority. */
+export async function emptyMost(life: Life, first: number): Promise<void> {
+  const { members } = life.site;
+  await emptyDisks(life.site, [...members, ...members].slice(first, first + Math.ceil(members.length / 2)));
   life.loss = { choice: "restore", remains: [NOTHING], covers: undefined };
 }
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateKeyFile, type PromoteResult, parseRecipients } from "@coracle/backup/archive";
 import type { Summary } from "../../../packages/cli/dist/status/summary.js";
-import { attempt, operate, reshard } from "./commands.ts";
-import { withFault } from "./disks.ts";
+import { attempt, operate, reshard, runInShell } from "./commands.ts";
+import { emptyDisks, withFault } from "./disks.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { upAgain } from "./operator.ts";
 import { Site } from "./site.ts";
@@ -56,7 +56,8 @@ async function follow(life: Life): Promise<Life> {
   if (!(await statusAt(there)).standby) await setUp(present);
   life.isRehearsing = false;
   await life.site.waitFor("the standby to follow", async () => {
-    const { standby } = await statusAt(there);
+    const { standby, advice: [forDisks] = [] } = await statusAt(there);
+    if (forDisks?.action === "delete-pvcs") for (const line of forDisks.commands) await runInShell(there, line);
     const [advice] = (standby && "advice" in standby && standby.advice) || [];
     if (standby?.state === "following") return true;
     if (advice?.action === "recreate") {
@@ -88,6 +89,16 @@ const step = (run: Step["run"], more: Partial<Step> = {}): Step => ({
 
 export const MOVES: Readonly<Record<string, Step>> = {
   standby: step(follow),
+  /** So many of the standby's members lose their disks. */
+  "empty-standby": step(
+    async (life, [count = 1]) => {
+      const { site } = await follow(life);
+      await emptyDisks(site, site.members.slice(0, Number(count)));
+      await sleep(STATUS_PAUSE_MS);
+      await follow(life);
+    },
+    { swarmWeight: 1, draw: (_, random) => [1 + random.int(5)] },
+  ),
   rehearse: step(async (life) => {
     const there = await follow(life);
     life.isRehearsing = true;

@@ -70,15 +70,19 @@ test("members that begin empty don't wait for their shard's PVC without a pod", 
   expect(advised(survey, { dataLoss })).toEqual(["restore", "kubectl scale statefulset m --replicas 3", "accept-loss"]);
 });
 
-test("after the loss of the quorum, a store without a backup agent is first backed up from a survivor", () => {
+test("after the loss of the quorum, a store is restored, and a standby begins anew", () => {
   const findings = {
     survey: surveyOf([{}, {}, {}]),
     foreign: [],
     lostQuorum: { emptied: ["m-0"], survivors: ["m-2"] },
   };
-  const linesFor = (hasAgent) => adviceFor(findings, { ...commands, backup: "backup", hasAgent })[0].commands;
-  expect(linesFor(false)).toEqual(["backup", "restore --delete-old-pvcs"]);
-  expect(linesFor(true)).toEqual(["restore --delete-old-pvcs"]);
+  const linesFor = (more) => adviceFor(findings, { ...commands, backup: "backup", ...more })[0].commands;
+  expect(linesFor({})).toEqual(["backup", "restore --delete-old-pvcs"]);
+  expect(linesFor({ hasAgent: true })).toEqual(["restore --delete-old-pvcs"]);
+  expect(linesFor({ isKnownStandby: true })).toEqual([
+    "kubectl delete pvc data-m-2 --wait=false",
+    "kubectl delete pod m-2",
+  ]);
 });
 
 test("members that wait for such a PVC at their first start are given both ways out", () => {

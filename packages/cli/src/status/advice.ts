@@ -139,16 +139,22 @@ const lostMajority: Rule = ({ salvage }) => {
   return [{ problem: "damage", action: "salvage", reason, commands: [salvage.begin], afterwards: [salvage.end] }];
 };
 
-/** Without an archive, what the survivors have is most likely newer than any backup. */
-const emptiedMajority: Rule = ({ lostQuorum }, commands) => {
+const emptiedMajority: Rule = ({ survey, lostQuorum }, commands) => {
   if (!lostQuorum) return [];
-  const [emptied, survivors] = [lostQuorum.emptied.join(", "), lostQuorum.survivors.join(", ")];
+  const { emptied, survivors } = lostQuorum;
+  const problem = "lost-quorum";
+  const finding = `The disks of ${emptied.join(", ")} are empty, so the quorum is lost.`;
+  if (commands.isKnownStandby) {
+    const members = survey.members.filter(({ name }) => survivors.includes(name));
+    const reason = `${finding} Once all disks are empty, the standby loads its data from the archive again:`;
+    return [{ problem, action: "delete-pvcs", reason, commands: deletionOf(members, commands.kubectl) }];
+  }
   const reason =
-    `The disks of ${emptied} are empty, so the quorum is lost. Bring their old volumes back if you can. ` +
-    `Otherwise restore, which first copies the data of ${survivors} to this machine:`;
+    `${finding} Bring their old volumes back if you can. ` +
+    `Otherwise restore, which first copies the data of ${survivors.join(", ")} to this machine:`;
   const restore = `${restoreCommand(commands)} --delete-old-pvcs`;
-  const lines = commands.hasAgent ? [restore] : [commands.backup, restore];
-  return [{ problem: "lost-quorum", action: "restore", reason, commands: lines }];
+  // Without an archive, what the survivors have is most likely newer than any backup.
+  return [{ problem, action: "restore", reason, commands: commands.hasAgent ? [restore] : [commands.backup, restore] }];
 };
 
 const SNAPSHOT_FIRST = "If you need that data, take a snapshot of the volume first.";

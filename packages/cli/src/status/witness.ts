@@ -1,6 +1,7 @@
 /** What `coracle status` says about members whose disks are older than their witness says, or empty. */
 import { isOutsideShard } from "@coracle/base/integrity";
 import { quoted } from "@coracle/base/quote";
+import type { StandbyReport } from "../backups/standby-status.ts";
 import type { BackupStatus } from "../backups/status.ts";
 import type { Details } from "../connection/details.ts";
 import { namespaceOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
@@ -49,9 +50,14 @@ export interface Commands {
   /** `kubectl`, with the flags that select the cluster and the namespace. */
   readonly kubectl: string;
   readonly hasAgent?: boolean;
+  /** Whether a member holds a standby's copy. The agent is no proof: after a promotion it still starts as a standby's. */
+  readonly isKnownStandby?: boolean;
   /** Whether the archive is encrypted. */
   readonly needsKey?: boolean;
 }
+
+const hasCopy = (standby: StandbyReport): boolean =>
+  "members" in standby && standby.members.some(({ index }) => index !== null);
 
 export function commandsFor(deployment: SystemDeployment, clusterRef: ClusterRef, backups?: BackupStatus): Commands {
   const command = (verb: string, ...args: string[]): string =>
@@ -59,6 +65,7 @@ export function commandsFor(deployment: SystemDeployment, clusterRef: ClusterRef
   return {
     needsKey: backups !== undefined && "keys" in backups,
     hasAgent: backups !== undefined && backups.state !== "none",
+    isKnownStandby: backups?.state === "standby" && hasCopy(backups.standby),
     restore: command("restore"),
     backup: command("backup"),
     acceptLoss: command("accept-loss"),
