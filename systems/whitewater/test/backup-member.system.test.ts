@@ -7,9 +7,11 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { findLosses, restore, save } from "../src/backup.ts";
 
 const parent = tempDir(beforeEach, afterEach);
+/** No pod answers through the API server's proxy. */
+const raw = () => Promise.reject(new Error("connection refused"));
 
 it("a backup waits for a ready member, as during an election", async () => {
-  const statuses = ["False", "True"];
+  const statuses = ["False", "False", "True"];
   const list = async () => ({
     items: [
       {
@@ -19,7 +21,7 @@ it("a backup waits for a ready member, as during an election", async () => {
     ],
   });
   const context = {
-    kube: { list },
+    kube: { list, raw },
     namespace: "default",
     log() {},
     pipe: async () => ({ code: 1, stderr: "reached" }),
@@ -56,7 +58,7 @@ function clusterWith(readiness) {
     status: { conditions: [{ type: "Ready", status: readiness[n] ? "True" : "False" }] },
   }));
   return {
-    kube: { list: async () => ({ items }) },
+    kube: { list: async () => ({ items }), raw },
     timeoutMs: 0,
     log() {},
     async pipe({ name }, command, { output }) {
