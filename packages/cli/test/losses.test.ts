@@ -7,7 +7,7 @@ import { keepCopies } from "../src/losses/keep.ts";
 import { retainVolumes } from "../src/losses/retain.ts";
 import { tempDir } from "./temp-dir.ts";
 
-const context = { namespace: "shop" };
+const context = { namespace: "shop", log: vi.fn() };
 const keys = [{ kind: "keys", text: "A wallet." }];
 const failing = (name: string) => `export async function ${name}() { throw new Error("no pod"); }`;
 
@@ -35,6 +35,7 @@ it("keys are saved in a private folder, even with --no-backup", async () => {
   expect(await readFile(join(folder, "key"), "utf8")).toBe("secret");
   expect((await stat(folder)).mode & 0o777).toBe(0o700);
   expect(text).toContain(`${folder}\n --context real`);
+  expect(context.log).toHaveBeenLastCalledWith(`saved in ${folder}`);
 });
 
 it("only --delete-keys goes on if the keys can't be saved", async () => {

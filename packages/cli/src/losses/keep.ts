@@ -71,6 +71,8 @@ export async function keepCopies(
       );
     writeErr(`${problem}\n`);
   }
+  // The caller names the copies when it ends, but it may be killed after it has deleted the originals.
+  for (const { folder } of kept) context.log(`saved in ${folder}`);
   return kept;
 }
 
