@@ -146,7 +146,7 @@ const emptiedMajority: Rule = ({ survey, lostQuorum }, commands) => {
   const finding = `The disks of ${emptied.join(", ")} are empty, so the quorum is lost.`;
   if (commands.isKnownStandby) {
     const members = survey.members.filter(({ name }) => survivors.includes(name));
-    const reason = `${finding} Once all disks are empty, the standby loads its data from the archive again:`;
+    const reason = `${finding} If the archive is intact, delete the standby's last copy. It then loads the archive again:`;
     return [{ problem, action: "delete-pvcs", reason, commands: deletionOf(members, commands.kubectl) }];
   }
   const reason =

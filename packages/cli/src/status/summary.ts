@@ -131,7 +131,8 @@ export async function summarize(deployment: SystemDeployment, clusterRef: Cluste
       : tryElsewhere;
   const promote = `{coracle} promote ${deployment.system.name}${targetFlags(refOf(clusterRef, deployment))} --dry-run`;
   const isClosed = (ofBackups.succession?.successor ?? ofBackups.succession?.closedReason) !== undefined;
-  const needsRecovery = dataLoss !== undefined || (hasLeader === false && recovery.advice !== undefined);
+  const isStuck = hasLeader === false && (recovery.advice !== undefined || !ofBackups.standby);
+  const needsRecovery = dataLoss !== undefined || isStuck;
   const hints = pods.length === 0 || needsRecovery || isClosed ? [] : ofBackups.standby ? [promote] : forClients;
   return {
     system: deployment.system.name,
