@@ -80,7 +80,7 @@ async function isReady({ kube, namespace }: BackupContext, name: string): Promis
 
 async function roomIn(context: BackupContext, { pod, dir }: PodFolder): Promise<number> {
   const unknown = (reason: string) =>
-    new BackupError("unavailable", `The room of ${pod.name} can't be checked: ${reason}\n${SKIP_ADVICE}`);
+    new BackupError("unavailable", `The free space of ${pod.name} can't be checked: ${reason}\n${SKIP_ADVICE}`);
   const { code, stdout, stderr } = await readOutput(context, pod, ["node", "-e", SCRIPT, dir]).catch((error: unknown) =>
     Promise.reject(unknown(messageOf(error))),
   );

@@ -39,7 +39,7 @@ export async function checkRoom(client: Client, target: Target, neededBytes: num
   };
   return {
     risks: roomRisks(members, neededBytes).map((text) => ({ harm: "--allow-low-space", text })),
-    notes: unknown.map(({ id }) => `The room of ${id} was not checked: ${whyUnknown(id)}.`),
+    notes: unknown.map(({ id }) => `The free space of ${id} was not checked: ${whyUnknown(id)}.`),
     presentBytes: primary.room?.liveBytes ?? 0,
     replicas: answers.map(({ replica }) => replica),
   };

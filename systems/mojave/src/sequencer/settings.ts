@@ -127,7 +127,7 @@ export const SEQUENCER_OPTIONS = {
   "prover.address": setting.string({
     placeholder: "<urls>",
     env: "PROVER_ADDRESS",
-    help: "addresses of provers, separated by commas",
+    help: "addresses of provers, separated by commas; PROVER_TOKEN is their token, and PROVER_ACCOUNTS lists the accounts whose proofs count",
     default: "http://127.0.0.1:3900",
   }),
   ...BITCOIN_OPTIONS,

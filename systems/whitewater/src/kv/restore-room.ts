@@ -93,5 +93,5 @@ export function checkRoom(members: readonly MemberRoom[], backup: ContentSize): 
   if (lines.length > 0) throw new WhitewaterError("no-space", ["The backup does not fit.", ...lines].join("\n"));
   const unchecked = members.filter(({ room }) => !room).map(({ name }) => name);
   if (unchecked.length === 0 && members.length > 0) return undefined;
-  return `The room of ${unchecked.join(", ") || "the members"} was not checked: no answer, or an earlier version.`;
+  return `The free space of ${unchecked.join(", ") || "the members"} was not checked: no answer, or an earlier version.`;
 }
