@@ -24,11 +24,8 @@ const waits = { sequence: { groupOrder: 1 }, maxWorkers: 4 };
 const waitsLong = { sequence: { groupOrder: 2 }, maxWorkers: 3 };
 /** One process runs many files in turn, which saves half a second of CPU time for each. */
 const sharesProcess = { isolate: false };
-/** Node.js 20 optimizes functions so early that tests spend a quarter of their CPU time on compiling. */
-const OPTIMIZE_LATER = process.version.startsWith("v20.") ? ["--interrupt-budget=1000000"] : [];
-const optimizesLater = { execArgv: OPTIMIZE_LATER };
 /** No core is free for the collector's threads, and less survives in a larger young generation. */
-const collectsLess = { execArgv: [...OPTIMIZE_LATER, "--single-threaded-gc", "--max-semi-space-size=32"] };
+const collectsLess = { execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"] };
 /** Cheaper still, for tests that start no threads, and that a long pause can't disturb. */
 const collectsAtOnce = { execArgv: [...collectsLess.execArgv, "--min-semi-space-size=32", "--no-incremental-marking"] };
 /** Each Node.js program that a test starts would spend time on reading these certificates. */
@@ -52,18 +49,20 @@ const kinds = {
   },
   "quick:smoke": { ...waits, ...takesMinutes, include: [named("smoke")] },
   "quick:system": { ...waits, ...sharesProcess, ...collectsLess, ...avoidsDisk, include: [named("system")] },
-  "quick:isolated": { ...waits, ...optimizesLater, ...avoidsDisk, include: [named("isolated")] },
+  "quick:isolated": { ...waits, ...avoidsDisk, include: [named("isolated")] },
   "long:end-to-end": { ...waitsLong, ...takesMinutes, include: [END_TO_END] },
   "long:rest": { ...waitsLong, include: [named("long"), ...onRequest], exclude: [PACKING] },
   // It keeps the machine's extra certificates, which npm may need to reach its registry.
   "long:packing": { ...waitsLong, env: {}, include: [PACKING] },
-  "long:slow": { ...waitsLong, ...sharesProcess, ...optimizesLater, include: [named("slow")] },
+  "long:slow": { ...waitsLong, ...sharesProcess, include: [named("slow")] },
 };
 
 export default defineConfig(({ mode }) => ({
   test: {
     globalSetup: ["announce", "leaks", "crashes", "precompile"].map((name) => `packages/testing/vitest/${name}.ts`),
     maxWorkers: 2,
+    // Its hints would advise sharing a process to the tests that must not.
+    experimental: { diagnostics: false },
     sequence: { sequencer: LongestFirst },
     ...((TEST_RESULTS || QUICK_RUN) && {
       reporters: [

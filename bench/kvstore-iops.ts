@@ -137,7 +137,7 @@ const countsOf = (disks: readonly LimitedDisk[]): number[] =>
 /** Lifts the limits, and waits until what the members have buffered is written. */
 async function drain(disks: readonly LimitedDisk[], { pids }: Running): Promise<void> {
   for (const disk of disks) disk.limit(Infinity, Infinity);
-  for (let isBusy = true; isBusy; ) {
+  for (let isBusy = true; isBusy;) {
     // Reads don't count, since kvstore's scrub goes on for many minutes.
     const [writes, cpu] = [countsOf(disks)[1]!, cpuSeconds(pids)];
     await sleep(3000);

@@ -36,7 +36,7 @@ const keysOf = (count: number): string[] => Array.from({ length: count }, (_, i)
 
 /** Unlike the tests' `poll`, it does not back off: that would add up to a second to the times. */
 async function poll<T>(ask: () => Promise<T>, isWanted: (answer: T) => boolean): Promise<T> {
-  for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline; ) {
+  for (const deadline = performance.now() + TIMEOUT_MS; performance.now() < deadline;) {
     const answer = await sleep(POLL_MS).then(ask);
     if (isWanted(answer)) return answer;
   }
@@ -159,7 +159,7 @@ async function pauses(handovers: number): Promise<string> {
   const clients = [await connect(portOf(0)), await connect(portOf(1))];
   let [isOver, longestMs] = [false, 0];
   const writing = (async () => {
-    for (let [shard, last] = [0, performance.now()]; !isOver; ) {
+    for (let [shard, last] = [0, performance.now()]; !isOver;) {
       if (await clients[shard]?.call("INCR", "{a}counter").catch(() => undefined)) {
         longestMs = Math.max(longestMs, performance.now() - last);
         last = performance.now();

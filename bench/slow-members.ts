@@ -123,7 +123,7 @@ class Load {
       const host = this.leader?.address;
       const client = host && (await this.#system.connect(host).catch(() => undefined));
       if (!client) continue;
-      for (let isWritten = true; isWritten && !this.#isStopped && host === this.leader?.address; ) {
+      for (let isWritten = true; isWritten && !this.#isStopped && host === this.leader?.address;) {
         const sentAt = performance.now();
         isWritten = await client.write(key).catch(() => false);
         this.#writes.push({ sentAt, ms: isWritten ? performance.now() - sentAt : Infinity });

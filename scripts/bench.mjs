@@ -1,5 +1,5 @@
-// Runs a benchmark by name: npm run bench -- api. First compiles bench/, with the output beside the sources, because
-// Node 20 cannot run TypeScript.
+// Runs a benchmark by name: npm run bench -- api. First compiles bench/, with the output beside the sources, so that
+// no measured process spends time or memory on stripping types.
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";

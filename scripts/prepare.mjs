@@ -9,7 +9,7 @@ import { withBuildLock } from "./build/lock.mjs";
 import { recordOf, stepsFor } from "./build/steps.mjs";
 import { exists, root } from "./build/workspaces.mjs";
 
-const minimumNode = [20, 19];
+const MIN_NODE_MAJOR = 26;
 const lock = join(root, ".coracle-prepare.lock");
 
 /**
@@ -29,9 +29,8 @@ export async function prepare(options = {}) {
 }
 
 function requireNode() {
-  const [major, minor] = process.versions.node.split(".").map(Number);
-  if (major > minimumNode[0] || (major === minimumNode[0] && minor >= minimumNode[1])) return;
-  process.stderr.write(`Coracle needs Node.js ${minimumNode.join(".")} or later; this is ${process.version}.\n`);
+  if (Number.parseInt(process.versions.node, 10) >= MIN_NODE_MAJOR) return;
+  process.stderr.write(`Coracle needs Node.js ${MIN_NODE_MAJOR} or later; this is ${process.version}.\n`);
   process.exit(1);
 }
 

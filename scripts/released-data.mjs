@@ -3,8 +3,7 @@
  * versions must open. CHECKOUT is a checkout of that release; by default it is this one. See released/README.md.
  */
 import { execFileSync } from "node:child_process";
-import { isAbsolute, join, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
+import { join, resolve } from "node:path";
 import { root } from "./build/workspaces.mjs";
 import { prepare } from "./prepare.mjs";
 
@@ -16,14 +15,5 @@ if (release === undefined) {
 await prepare({ types: false });
 execFileSync(process.execPath, [join(checkout, "scripts/prepare.mjs"), "--no-types"], { stdio: "inherit" });
 
-// Node.js 20 can't run TypeScript.
-const { build } = await import("rolldown");
-const file = join(root, "node_modules/.cache/coracle-released-data.mjs");
-await build({
-  input: join(root, "scripts/released/keep.ts"),
-  platform: "node",
-  external: (id) => !id.startsWith(".") && !isAbsolute(id),
-  output: { file },
-});
-const { keepRelease } = await import(pathToFileURL(file).href);
+const { keepRelease } = await import("./released/keep.ts");
 process.exit((await keepRelease(release, resolve(checkout))) ? 0 : 1);

@@ -28,7 +28,7 @@ export async function bundlePrograms(root: string, mutant = ""): Promise<string>
     input: join(root, "simulation/programs.ts"),
     platform: "node",
     external: (name) => isBuiltin(name) || SHARED_LIBRARIES.includes(name) || LEFT_OUT.test(name),
-    transform: { target: "node20" },
+    transform: { target: "node26" },
     checks: { ineffectiveDynamicImport: false },
     plugins: [
       {

@@ -19,7 +19,7 @@ concurrency:
 jobs:
   # The README's commands, with nothing installed for them but Node.js and npm.
   quick:
-    name: npm test, Node.js ${{ matrix.node }}, ${{ matrix.os }}
+    name: npm test, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     # The images are for Linux, so a failure on macOS is shown, but holds back no release.
@@ -29,17 +29,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-24.04]
-        node: [20, 22, 24, 26]
-        include:
-          - { os: macos-15, node: 26 }
+        os: [ubuntu-24.04, macos-15]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           package-manager-cache: false
       - name: Start kvstore, write and read
         run: |
@@ -53,7 +50,7 @@ jobs:
 
   # Pushes to main and pull requests keep to the budget. Every night, on request and before a release, everything runs.
   test:
-    name: Node.js ${{ matrix.node }} ${{ matrix.part }}
+    name: .ci/run ${{ matrix.part }}
     runs-on: ubuntu-24.04
     # On two cores, a quarter of all tests can take more than an hour.
     timeout-minutes: 180
@@ -62,8 +59,6 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The oldest supported version, and the one in the images.
-        node: [20, 26]
         part: >-
           ${{ fromJSON((github.event_name == 'pull_request' || (github.event_name == 'push' && github.ref_type == 'branch'))
           && '[""]' || '["1/4", "2/4", "3/4", "4/4"]') }}
@@ -77,8 +72,8 @@ jobs:
         uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ${{ runner.temp }}/history
-          key: history-${{ matrix.node }}-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: history-${{ matrix.node }}-
+          key: history-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: history-
       # .ci/run installs versions of Redis and Valkey with it that Debian does not have.
       - run: |
           docker run --rm --entrypoint cat mambaorg/micromamba:2 /bin/micromamba >"$RUNNER_TEMP/micromamba"
@@ -92,9 +87,8 @@ jobs:
           --volume "$(command -v kubectl):/usr/local/bin/kubectl:ro"
           --volume "$(command -v helm):/usr/local/bin/helm:ro"
           --volume "$RUNNER_TEMP/micromamba:/usr/local/bin/micromamba:ro"
-          "node:$NODE_VERSION-bookworm"
+          node:26-bookworm
           sh -c 'git config --global --add safe.directory /src && .ci/run ${PART:+--all --part $PART} ${BASE:+--since $BASE}'
         env:
-          NODE_VERSION: ${{ matrix.node }}
           PART: ${{ matrix.part }}
           BASE: ${{ github.event.pull_request.base.sha }}

@@ -23,7 +23,7 @@ export const STEADY_NODE_FLAGS = [
   "--no-concurrent-recompilation",
   "--no-concurrent-osr",
   // V8's default. Without the flag, a member on a busy machine would optimize later.
-  ...(process.versions.node.startsWith("20.") ? [] : ["--invocation-count-for-turbofan=3000"]),
+  "--invocation-count-for-turbofan=3000",
 ];
 
 export interface Server {

@@ -30,7 +30,7 @@ export async function openPipeline(port: number): Promise<Send> {
   return async (commands) => {
     socket.write([...commands, ["ECHO", END]].map(encode).join(""), "latin1");
     let replies = "";
-    for (let tail = ""; tail !== lastReply; ) {
+    for (let tail = ""; tail !== lastReply;) {
       const { done, value } = await chunks.next();
       if (done) throw new RangeError(`The server closed the connection during ${commands[0]?.[0]}.`);
       replies += value;

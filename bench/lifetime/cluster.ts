@@ -139,7 +139,7 @@ export async function waitFor<T>(
   attempt: () => T | false | Promise<T | false>,
 ): Promise<T> {
   let reason = "";
-  for (const deadline = performance.now() + timeoutMs; performance.now() < deadline; ) {
+  for (const deadline = performance.now() + timeoutMs; performance.now() < deadline;) {
     try {
       const result = await attempt();
       if (result !== false) return result;

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import type { JsonTestResults } from "vitest/reporters";
+import type { JsonTestResults } from "vitest/node";
 import { tempDir } from "../harness/cleanup.ts";
 import { upAndDrill, verdictName, withCluster } from "../harness/drill.ts";
 import { withPodMarks } from "./mark.ts";

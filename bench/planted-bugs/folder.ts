@@ -7,7 +7,7 @@ import { VARIANTS, type VariantName } from "./variants.ts";
 
 export function compileService(outDir: string): void {
   const sources = ["service/main.ts", "counter-client.ts"].map((file) => join(root, "bench/planted-bugs", file));
-  const flags = "--ignoreConfig --noCheck --target es2023 --module nodenext --rewriteRelativeImportExtensions".split(
+  const flags = "--ignoreConfig --noCheck --target es2026 --module nodenext --rewriteRelativeImportExtensions".split(
     " ",
   );
   execFileSync(process.execPath, [
@@ -51,7 +51,7 @@ const object = (apiVersion: string, kind: string, name: string, rest: object) =>
 function statefulSet(bug: string, replicas: number): object {
   const container = {
     name: "store",
-    image: "node:20",
+    image: "node:26",
     // The processes live for seconds, in which the optimizer costs more than it saves.
     command: ["node", "--no-opt", "/app/main.js"],
     env: [

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { budgetOf, CORE, inTurn, isNightly, nextRound, partsOf, secondsFor } from "../ci/plan.mjs";
 import { readDurations } from "../ci/records.mjs";

@@ -44,7 +44,7 @@ export function storeWorkload(client: StoreClient, valueBytes = VALUE_BYTES): Wo
   const lastValueOf = (index: number): Buffer => valueFor(index, versions.get(index) ?? 0, valueBytes);
   return {
     async growTo(megabytes) {
-      for (const wanted = Math.round((megabytes * 1e6) / valueBytes); keyCount < wanted; ) {
+      for (const wanted = Math.round((megabytes * 1e6) / valueBytes); keyCount < wanted;) {
         const indexes = range(keyCount, Math.min(Math.ceil(LOAD_BYTES / valueBytes), wanted - keyCount));
         await client.put(pairsOf(indexes, 0));
         keyCount += indexes.length;

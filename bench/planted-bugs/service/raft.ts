@@ -20,10 +20,7 @@ interface Vote {
 }
 
 export type Request =
-  | Vote
-  | Append
-  | { readonly type: "term" }
-  | { readonly type: "perform"; readonly command: Command };
+  Vote | Append | { readonly type: "term" } | { readonly type: "perform"; readonly command: Command };
 
 interface Ballot {
   readonly term: number;

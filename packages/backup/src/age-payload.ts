@@ -72,7 +72,7 @@ async function* cut(
   let wanted = firstBytes;
   let filled = 0;
   for await (const chunk of content)
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (filled === wanted) {
         yield { bytes: buffer.subarray(0, filled), isLast: false };
         [wanted, filled] = [laterBytes, 0];

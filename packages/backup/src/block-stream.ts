@@ -78,7 +78,7 @@ export function parseAnswer(answer: Buffer): { readonly survey: ChainSurvey; rea
 
 /** The frames share the memory of `bytes`. Throws `damaged` if the last one is cut short. */
 export function* framesIn(bytes: Buffer): Generator<Buffer> {
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const start = offset + LENGTH_BYTES;
     offset = start > bytes.length ? start : start + bytes.readUInt32BE(offset);
     if (offset > bytes.length) throw new BackupError("damaged", "The last block is cut short.");

@@ -77,8 +77,7 @@ export interface RestoreOptions {
 
 /** What a command is about to do. `pods` lose their volumes; without it, the whole system does, with its Secrets. */
 export type DestructiveAction =
-  | ({ readonly kind: "restore" } & RestoreOptions)
-  | { readonly kind: "delete"; readonly pods?: readonly string[] };
+  ({ readonly kind: "restore" } & RestoreOptions) | { readonly kind: "delete"; readonly pods?: readonly string[] };
 
 export interface Loss {
   /**

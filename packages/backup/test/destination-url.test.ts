@@ -1,6 +1,6 @@
 import { homedir } from "node:os";
 import { testSeed } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseDestination } from "../src/destination/url.ts";
 

@@ -18,7 +18,7 @@
  * This uses the listening socket's handle, which Node.js does not document. Without it, a server accepts as usual.
  */
 import type { AddressInfo, Server } from "node:net";
-import { holdBackCompiler, pauseCompiler } from "./compiler.ts";
+import { holdBackCompiler } from "./compiler.ts";
 import { cpuPressure } from "./cpu-pressure.ts";
 import { abandonedPorts, backlogFor, FULL_BACKLOG, PATIENT_MS, type StormSign } from "./listen-queue.ts";
 
@@ -35,8 +35,6 @@ const CHECK_MS = 250;
 /** Later looks are rarer, since each takes milliseconds. */
 const RECHECK_MS = 750;
 const RESET_AFTER_MS = 1000;
-/** Until a Service has followed a switchover. */
-const COMPILER_PAUSE_MS = 5000;
 /** Connections are throttled only in a process that waits for a core for such a share of the time. */
 const THROTTLED_SHARE = 0.8;
 
@@ -78,7 +76,6 @@ export function acceptInBatches(server: Server): void {
  * this lasts only a moment.
  */
 export function expectStorm(hasBegun = false): void {
-  if (!hasBegun) pauseCompiler(COMPILER_PAUSE_MS);
   for (const acceptor of acceptors) acceptor.notice(hasBegun ? "abandoned" : "expected");
 }
 

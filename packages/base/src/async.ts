@@ -10,8 +10,7 @@ export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
 
 /**
  * Like `AbortSignal.any`, for what is done again and again, such as a request. It is kept until one of the signals
- * aborts, so one of them should end with the work. On Node.js 20, `AbortSignal.any` leaves a record in each signal for
- * good, and lets a timeout be collected before it fires.
+ * aborts, so one of them should end with the work. `AbortSignal.any` leaves memory behind in a signal that lives on.
  */
 export function anySignal(signals: readonly AbortSignal[]): AbortSignal {
   const first = signals.find(({ aborted }) => aborted);

@@ -106,18 +106,13 @@ it("suspects a storm at a starved server only until its clients have proved pati
   expect([wereWaiting, areConnectionsWaiting()]).toEqual([true, false]);
 });
 
-it("shortens the queue and pauses the compiler before an expected storm, and restores both if none comes", async () => {
-  vi.spyOn(process, "execArgv", "get").mockReturnValue([]);
+it("shortens the queue before an expected storm, and restores it if none comes", async () => {
   const { listen } = await start(() => {});
-  const switches = () => setFlagsFromString.mock.calls.flat().filter((flag) => !flag.includes("="));
-  const expected = process.versions.node.startsWith("20.") ? ["--no-turbofan", "--turbofan"] : [];
   expectStorm();
   vi.advanceTimersByTime(2000);
   expect(listen.mock.calls).toEqual([[8]]);
-  expect(switches()).toEqual(expected.slice(0, 1));
   vi.runAllTimers();
   expect(listen).toHaveBeenLastCalledWith(4096);
-  expect(switches()).toEqual(expected);
 });
 
 it("throttles connections only if the process hardly gets a core, and only while it is asked to", async () => {

@@ -7,7 +7,7 @@ import { CpuPressure } from "../src/cpu-pressure.ts";
 vi.mock("node:v8", () => ({ setFlagsFromString: vi.fn() }));
 vi.mock("node:fs", () => ({ readFileSync: vi.fn() }));
 
-it("the compiler is postponed while the process is starved, also beyond a storm, but not on Node.js 20", () => {
+it("the compiler is postponed while the process is starved, also beyond a storm", () => {
   vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
   vi.spyOn(process, "execArgv", "get").mockReturnValue([]);
   let [waitedMs, isWaiting] = [0, true];
@@ -23,7 +23,5 @@ it("the compiler is postponed while the process is starved, also beyond a storm,
   for (isWaiting of [false, true]) vi.advanceTimersByTime(5000);
   stopped.abort();
   const thresholds = setFlagsFromString.mock.calls.map(([flag]) => Number(flag.split("=")[1]));
-  expect(thresholds).toEqual(
-    process.versions.node.startsWith("20.") ? [400_000, 67_584] : [60_000, 3000, 60_000, 3000],
-  );
+  expect(thresholds).toEqual([60_000, 3000, 60_000, 3000]);
 });

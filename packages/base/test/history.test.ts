@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { beginHistory, isLineage, type Lineage, MAX_HISTORIES, relate, supersedes } from "../src/history.ts";
 

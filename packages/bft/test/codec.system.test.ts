@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Message } from "../src/core/types.ts";
 import { decodeMessage, encodeMessage } from "../src/driver/codec.ts";

@@ -20,7 +20,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 // Progress that nobody reads is no reason to stop halfway.
 process.stderr.on("error", () => {});
 
-// Node.js 20 restores each terminal's settings at the end, and aborts if one has hung up. It skips closed descriptors.
+// Node.js restores each terminal's settings at the end, and may abort if one has hung up. It skips closed descriptors.
 const terminals = [0, 1, 2].filter(isatty);
 process.on("exit", () => {
   for (const fd of terminals) if (!isatty(fd)) closeSync(fd);

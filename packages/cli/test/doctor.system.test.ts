@@ -177,7 +177,7 @@ it.each<[string, Partial<ClusterFacts>, RegExp, RegExp]>([
 });
 
 const machine: MachineFacts = {
-  nodeVersion: "v20.19.0",
+  nodeVersion: "v26.0.0",
   platform: "linux",
   kubectl: "v1",
   home: "/h",
@@ -192,7 +192,7 @@ const machine: MachineFacts = {
 };
 
 it.each<[Partial<MachineFacts>, RegExp]>([
-  [{ nodeVersion: "v20.18.3" }, /v20\.18\.3/],
+  [{ nodeVersion: "v24.16.0" }, /v24\.16\.0/],
   [{ kubectl: undefined }, /kubectl/],
   [{ freeBytes: 2 ** 27 }, /128 MiB are free for \/h/],
   [{ freeMemoryBytes: 2 ** 28 }, /256 MiB of memory/],

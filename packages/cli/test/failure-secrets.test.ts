@@ -2,7 +2,7 @@
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { testSeed } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { systemOfFailure } from "../src/failure/client.ts";
 import { readEntries, readFolder } from "../src/failure/folder.ts";

@@ -92,7 +92,7 @@ describe.skipIf(missing)("a project that has the packages installed", () => {
       for (const { name, code } of examples) writeFileSync(join(project, `${name}.ts`), code);
       const compilerOptions = {
         strict: true,
-        target: "es2023",
+        target: "es2026",
         module: resolution === "bundler" ? "esnext" : resolution,
         moduleResolution: resolution,
         types: ["node"],

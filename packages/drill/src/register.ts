@@ -3,9 +3,7 @@ import type { TypedModel } from "./anomalies/classify.ts";
 import type { DrillPlugin } from "./plugin.ts";
 
 export type RegisterInput =
-  | { readonly op: "get" }
-  | { readonly op: "set"; readonly value: string }
-  | { readonly op: "delete" };
+  { readonly op: "get" } | { readonly op: "set"; readonly value: string } | { readonly op: "delete" };
 
 /** The value read or null, the number of deleted keys, or anything for a write. */
 export type RegisterOutput = string | number | null;

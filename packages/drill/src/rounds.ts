@@ -21,7 +21,7 @@ export async function runRounds(
 ): Promise<DrillReport> {
   if (durationMs === undefined) return runRound({ seed });
   const endsAtMs = now() + durationMs;
-  for (let earlier: EarlierRounds | undefined; ; ) {
+  for (let earlier: EarlierRounds | undefined; ;) {
     const last = await runRound({ seed: seed + (earlier?.rounds ?? 0), earlier, endsAtMs });
     if (last.broken.length > 0 || last.noVerdict !== undefined || now() >= endsAtMs) return last;
     earlier = tallyOf(last);

@@ -330,7 +330,7 @@ class Runner {
     const { signal } = new AbortController();
     try {
       for (const input of cleanUp)
-        for (let left = CLEAN_UP_TRIES; (await client.perform(key, input, signal)).kind !== "done"; )
+        for (let left = CLEAN_UP_TRIES; (await client.perform(key, input, signal)).kind !== "done";)
           if (--left === 0) return;
     } finally {
       client.close();

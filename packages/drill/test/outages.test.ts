@@ -76,7 +76,7 @@ it("a stretch of failures ends only after a write, and has its own commonest err
 /** One client calls until `untilMs`. Returns the time limit of each call, without repetitions. */
 function limitsAt(access: object, limit: AdaptiveLimit, fromMs: number, untilMs: number, answerMs: number): number[] {
   const limits = new Set<number>();
-  for (let now = fromMs; now < untilMs; ) {
+  for (let now = fromMs; now < untilMs;) {
     const [calledAt, limitMs] = [now, timeLimitMs(access)];
     limits.add(limitMs);
     now += Math.min(limitMs, answerMs);

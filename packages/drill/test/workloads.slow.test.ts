@@ -179,7 +179,7 @@ async function send(plan, { perform }, operations: string[], channel, count: num
   let values = 0;
   const [script] = plan({ random: new Random(testSeed), operations, value: () => ++values }).clients;
   const history = [];
-  for (let step = script.next(); history.length < count; ) {
+  for (let step = script.next(); history.length < count;) {
     const output = await perform(channel, "drill:model", step.value, new AbortController().signal);
     history.push({ input: step.value, output, calledAt: 0, returnedAt: 0 });
     step = script.next({ kind: "done", output });

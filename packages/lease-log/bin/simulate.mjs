@@ -2,10 +2,8 @@
 /** Runs the simulation of the core with many seeds, on all cores: `--help` says how. Exits with 1 when a promise was broken. */
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
-import { rolldown } from "rolldown";
 
 const HELP = `Runs the simulation of lease-log with many seeds, and prints the seed of each run that breaks a promise.
 
@@ -33,18 +31,8 @@ const { values } = parseArgs({
 if (values.help) console.log(HELP);
 else process.exitCode = await simulate();
 
-/** The sources are TypeScript, which Node.js 20 does not run. */
-async function compile() {
-  const input = fileURLToPath(new URL("../test/sim/worker.ts", import.meta.url));
-  const file = fileURLToPath(new URL("../dist/simulate.js", import.meta.url));
-  const bundle = await rolldown({ input, platform: "node", external: /^[^./]/ });
-  await bundle.write({ file });
-  await bundle.close();
-  return file;
-}
-
 async function simulate() {
-  const program = await compile();
+  const program = new URL("../test/sim/worker.ts", import.meta.url);
   const [kinds] = await once(new Worker(program, { workerData: "kinds" }), "message");
   const unknown = values.kind.find((kind) => !kinds.includes(kind));
   const numbers = [values.seeds, values.from, values.seconds, values.threads].map(Number);

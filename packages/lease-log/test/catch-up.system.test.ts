@@ -22,7 +22,7 @@ class CostlyMachine extends ListMachine {
     if (this.#turn === 0) setImmediate(() => (this.#turn = 0));
     this.#turn += entries.length;
     this.longestTurn = Math.max(this.longestTurn, this.#turn);
-    for (const end = performance.now() + entries.length; performance.now() < end; );
+    for (const end = performance.now() + entries.length; performance.now() < end;);
     return super.apply(entries);
   }
 }

@@ -1,6 +1,6 @@
 import { grantHeadroom } from "@coracle/base/headroom";
 import { WireError } from "@coracle/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Ack, Append, Heartbeat } from "../src/core/messages.ts";
 import { decodeMessage, encodeAppend, encodeMessage } from "../src/driver/codec.ts";

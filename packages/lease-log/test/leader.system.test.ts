@@ -23,7 +23,7 @@ function opened(members?: readonly string[], given?: ConstructorParameters<typeo
 
 /** Lets time pass, with the ticks of a running process. */
 function pass(node: Stepper, ms: number): void {
-  for (const end = node.now + ms; node.now < end; ) {
+  for (const end = node.now + ms; node.now < end;) {
     node.now = Math.min(end, node.now + 50);
     node.step({ type: "tick" });
   }

@@ -54,7 +54,7 @@ class Scene {
 
   pass(ms: number): void {
     const { scheduler, ids } = this.group;
-    for (const end = scheduler.now + ms; scheduler.now < end; ) {
+    for (const end = scheduler.now + ms; scheduler.now < end;) {
       scheduler.runUntil(scheduler.now + 10);
       if (String(this.inSync) !== String(this.sets.at(-1) ?? ids)) this.sets.push(this.inSync);
     }

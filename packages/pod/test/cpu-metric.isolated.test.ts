@@ -10,6 +10,6 @@ it.runIf(allowsCpuLimits())("the time that a CPU limit withholds counts as waiti
   const before = await waited();
   using _ = limitCpu(0.1, process.pid);
   // This needs the quota of several periods, however fast the machine is.
-  for (const start = process.cpuUsage(); process.cpuUsage(start).user + process.cpuUsage(start).system < 60_000; );
+  for (const start = process.cpuUsage(); process.cpuUsage(start).user + process.cpuUsage(start).system < 60_000;);
   expect((await waited()) - before).toBeGreaterThan(0.09);
 });

@@ -106,7 +106,7 @@ it("stopping the applier waits for the running apply, and a failed apply is repo
 it("a member that catches up lets the event loop run between costly entries", async () => {
   const { machine, applier } = open(Array.from({ length: 1000 }, (_, i) => command(i + 1, "a")));
   machine.stateMachine.apply = (entries) => {
-    for (const end = performance.now() + entries.length / 10; performance.now() < end; );
+    for (const end = performance.now() + entries.length / 10; performance.now() < end;);
     return machine.list.apply(entries);
   };
   applier.advance(1000);

@@ -1,5 +1,5 @@
 import { WireError } from "@coracle/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Message } from "../src/core/messages.ts";
 import { decodeEntries, decodeMessage, encodeEntries, encodeMessage } from "../src/driver/codec.ts";

@@ -220,7 +220,7 @@ function earlierTwins<In, Out>(head: Event<In, Out>): Map<Event<In, Out>, number
 /** Like `search`, for a model with `rank`, which leaves no choice. */
 function followRanks<State, In, Out>(head: Event<In, Out>, model: Model<State, In, Out>): number | undefined {
   const rankOf = ({ operation }: Event<In, Out>) => model.rank?.(operation.input, operation.output) ?? 0;
-  for (let state = model.initial; head.next; ) {
+  for (let state = model.initial; head.next;) {
     let lowest = head.next;
     let event: Event<In, Out> | undefined = lowest;
     for (; event?.isCall; event = event.next) if (rankOf(event) < rankOf(lowest)) lowest = event;

@@ -33,7 +33,7 @@ export class ManualClock {
 
   /** Lets `ms` pass, and fires each timer at the time when it is due, also those that are set meanwhile. */
   advance = (ms: number): void => {
-    for (let left: number | undefined = ms; left !== undefined; ) left = this.step(left);
+    for (let left: number | undefined = ms; left !== undefined;) left = this.step(left);
   };
 
   /** Lets `ms` pass and fires nothing, as for a stopped process. */

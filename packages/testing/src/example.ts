@@ -6,7 +6,7 @@ import { root } from "./sources.ts";
 
 const run = promisify(execFile);
 const FLAGS =
-  "--ignoreConfig --skipLibCheck --strict --target es2023 --module nodenext --rewriteRelativeImportExtensions --rootDir";
+  "--ignoreConfig --skipLibCheck --strict --target es2026 --module nodenext --rewriteRelativeImportExtensions --rootDir";
 
 /** Resolves with the path of `main.js`, which is placed where it can find the packages that it imports. */
 export async function compileExample(name: string): Promise<string> {

@@ -14,7 +14,7 @@ export async function startRelay(port: () => number, host = "127.0.0.1"): Promis
   const recorded: Buffer[] = [];
   const forward = (from: Socket, to: Socket): void => {
     sockets.add(from);
-    from.on("data", (chunk) => {
+    from.on("data", (chunk: Buffer) => {
       recorded.push(chunk);
       to.write(chunk);
     });

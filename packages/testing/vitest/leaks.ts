@@ -58,7 +58,7 @@ interface Leftovers {
 
 const settleMs = 5_000;
 const pollMs = 100;
-/** From Node.js 22 on, npm and other tools keep compiled code there, on purpose. */
+/** npm and other tools keep compiled code there, on purpose. */
 const COMPILE_CACHE = "node-compile-cache";
 
 /** Waits a moment, because a process that was just killed may still be ending. */

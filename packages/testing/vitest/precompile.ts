@@ -37,7 +37,7 @@ async function compile(input: string[], root: string, dir: string): Promise<void
     plugins: [onlyTests],
     makeAbsoluteExternalsRelative: false,
     treeshake: false,
-    transform: { target: "node20" },
+    transform: { target: "node26" },
     logLevel: "silent",
   });
   await build.write({

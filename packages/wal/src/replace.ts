@@ -43,7 +43,7 @@ export async function reserveRoomFor(path: string, sizeBytes: number): Promise<v
     const { size } = await file.stat();
     if (size >= sizeBytes) return file.truncate(sizeBytes);
     await truncateOnFailure(file, size, async () => {
-      for (let end = size; end < sizeBytes; )
+      for (let end = size; end < sizeBytes;)
         end += (await file.write(zeros, 0, Math.min(zeros.length, sizeBytes - end), end)).bytesWritten;
     });
   });

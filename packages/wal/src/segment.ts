@@ -275,7 +275,7 @@ export class Segment {
     const firstBytes = RECORD_HEADER_BYTES + (readHeader(window, 0)?.length ?? 0);
     if (firstBytes > window.length) window = await this.#readAt(start, firstBytes);
     const payloads: Uint8Array[] = [];
-    for (let at = 0; from + payloads.length < this.nextIndex; ) {
+    for (let at = 0; from + payloads.length < this.nextIndex;) {
       const end = at + RECORD_HEADER_BYTES + (readHeader(window, at)?.length ?? window.length);
       if (end > window.length && payloads.length > 0) break;
       const header = verifyRecord(window, at, from + payloads.length);

@@ -19,7 +19,7 @@ export async function readIntactTail(dir: string): Promise<Buffer[]> {
   const maxIndex = Number.parseInt(name, 16) + bytes.length / RECORD_HEADER_BYTES;
   let records: Buffer[] = [];
   let last = { index: 0, end: 0 };
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     // The index is checked first, because that is cheap to do at every byte.
     const index = readHeader(bytes, offset)?.index ?? 0;
     const header = index > last.index && index <= maxIndex && verifyRecord(bytes, offset, index);

@@ -11,7 +11,7 @@ export const writeSome = (fd: number, parts: readonly Uint8Array[], position: nu
   });
 
 export async function writeAll(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> {
-  for (let left = parts, at = position; left.length > 0; ) {
+  for (let left = parts, at = position; left.length > 0;) {
     const count = await writeSome(fd, left, at);
     left = after(left, count);
     at += count;

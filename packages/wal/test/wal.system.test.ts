@@ -2,7 +2,7 @@ import { constants, existsSync, readdirSync, readFileSync, readlinkSync } from "
 import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { memoryTmpdir, tempDir } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openWal, type Wal, type WalOptions } from "../src/index.ts";
 import { markDurableEnd } from "./support/durable-end.ts";
@@ -15,7 +15,7 @@ const segments = async (): Promise<string[]> => (await readdir(dir)).filter((nam
 
 async function all(wal: Wal): Promise<string[]> {
   const found: string[] = [];
-  for (let from = wal.firstIndex; from <= wal.lastIndex; ) {
+  for (let from = wal.firstIndex; from <= wal.lastIndex;) {
     const records = await wal.read(from, 50);
     expect(records.length).toBeGreaterThan(0);
     found.push(...records.map((record) => Buffer.from(record).toString()));

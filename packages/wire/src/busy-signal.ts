@@ -90,7 +90,7 @@ export class BusySignal {
   #start(): Worker {
     const resourceLimits = { maxYoungGenerationSizeMb: 1 };
     const worker = new Worker(THREAD, { workerData: this.#data, execArgv: [], resourceLimits, name: "busy signal" });
-    worker.on("error", (error) => this.#options.handlers.busyFailed?.(error));
+    worker.on("error", (error: Error) => this.#options.handlers.busyFailed?.(error));
     worker.unref();
     return worker;
   }

@@ -77,10 +77,7 @@ export class Dialer {
     return channel ?? { socket: await this.#connect(this.#peer, signal), speaksTls: true };
   }
 
-  /**
-   * Starts the time limit for making a connection, which is as long as that for a handshake. Don't use
-   * `AbortSignal.any` with a timeout here: Node 20 may collect it as garbage before it fires.
-   */
+  /** Starts the time limit for making a connection, which is as long as that for a handshake. */
   #startAttempt(): AbortSignal {
     const attempt = new AbortController();
     this.#attempt = attempt;

@@ -6,15 +6,7 @@
  * `closed`.
  */
 export type WireErrorCode =
-  | "unreachable"
-  | "refused"
-  | "protocol"
-  | "too-large"
-  | "overloaded"
-  | "timeout"
-  | "aborted"
-  | "remote"
-  | "closed";
+  "unreachable" | "refused" | "protocol" | "too-large" | "overloaded" | "timeout" | "aborted" | "remote" | "closed";
 
 export class WireError extends Error {
   override readonly name = "WireError";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WireError } from "../src/errors.ts";
 import { type Frame, FrameParser, frameHeader } from "../src/frame.ts";

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { tempDir } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { WireError } from "../src/errors.ts";
 import { type Frame, FrameParser, FrameType, frameHeader } from "../src/frame.ts";

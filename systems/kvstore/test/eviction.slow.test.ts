@@ -1,6 +1,6 @@
 /** Eviction under load, in a group, and the count of bytes that it relies on. */
 import { until } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { Client } from "../src/client/client.ts";
 import { AccessTracker } from "../src/server/eviction/access-tracker.ts";

@@ -1,5 +1,5 @@
 /** Walks that jump over tombstones, beside a plain set. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { hashOf } from "../src/store/encoding/key-hash.ts";
 import type { RangeQuery } from "../src/store/keyspace.ts";

@@ -52,7 +52,7 @@ async function tapStream(port: number) {
   while (head !== undefined) await once(socket, "data");
   let database = 0;
   const take = async (): Promise<ImportCommand[]> => {
-    for (const commands: ImportCommand[] = []; ; ) {
+    for (const commands: ImportCommand[] = []; ;) {
       const words = plain(parser.next()) as Words | undefined;
       const name = words?.[0]?.toUpperCase() ?? "";
       if (!words) await once(socket, "data");
@@ -153,7 +153,7 @@ for (const [name, path = ""] of Object.entries(SERVERS))
 
         await using copy = await beginImport(solo.target);
         const problems: string[] = [];
-        for (const left = [...written]; left.length > 0; )
+        for (const left = [...written]; left.length > 0;)
           await copy.applyAll(left.splice(0, random.pick([1, 5, 50]))).catch((error) => problems.push(String(error)));
         await copy.client.finish(ID);
         const [ours, theirs, replicated] = await Promise.all([contentOf(store), contentOf(source), contentOf(replica)]);

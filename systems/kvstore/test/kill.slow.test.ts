@@ -17,7 +17,7 @@ const open = (member: MemberProcess) => Client.open({ host: "127.0.0.1", port: m
 
 /** Writes numbered keys to the current primary until it is stopped. Calls `acknowledged` for each write that was. */
 async function write(group: ProcessGroup, name: string, state: { isStopped: boolean }, acknowledged: Set<string>) {
-  for (let i = 0; !state.isStopped; ) {
+  for (let i = 0; !state.isStopped;) {
     const primary = await group.holder();
     if (!primary) {
       await new Promise((resolve) => setTimeout(resolve, 10));

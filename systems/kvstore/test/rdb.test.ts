@@ -1,5 +1,5 @@
 /** The parser of Redis dumps, on bytes that are put together here. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { KvStoreError } from "../src/errors.ts";
 import { listpackOf } from "../src/rdb/packed.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { ReplyError, SimpleString } from "../src/reply.ts";
 import { ReplyParser } from "../src/resp/replies.ts";

@@ -34,7 +34,7 @@ async function startShard(shard: number, longSteps = 100_000, isSwapped = false)
   if (isSwapped) for (const step of [operation("swap", "0", "1"), operation("split")]) await run(step);
   await change({ type: "join", storeId: "store", shard, incarnation: `shard-${shard}` });
   const sweep = async () => {
-    for (const next = startSweep(ownership); ownership.record?.hasLeftovers; ) {
+    for (const next = startSweep(ownership); ownership.record?.hasLeftovers;) {
       const { keys, isLast } = next();
       await change({ type: "sweep", version: ownership.record.version, isLast }, keys);
     }

@@ -190,7 +190,7 @@ async function promote(logs, emptyDir: string) {
   for (const dir of dirs) await cp(emptyDir, dir, { recursive: true });
   const copies = await Promise.all(dirs.map((dir, shard) => openCopy(optionsOf(shard), dir)));
   const indexes = () => copies.map(({ position }) => position.index);
-  for (let before = ""; before !== String(indexes()); ) {
+  for (let before = ""; before !== String(indexes());) {
     before = String(indexes());
     const shards = factsOf(...copies);
     for (const [shard, copy] of copies.entries()) await copy.apply(logs[shard].slice(copy.position.index), shards);

@@ -21,7 +21,7 @@ const copiesAt = (history: History, steps: number[]) => steps.map((step, shard) 
 /** The steps at which the copies stay. Each learns of the others only between its batches. */
 function follow(history: History, bases: number[], ends: number[], random: (below: number) => number): number[] {
   const steps = [...bases];
-  for (let before = ""; before !== String(steps); ) {
+  for (let before = ""; before !== String(steps);) {
     before = String(steps);
     const known = copiesAt(history, steps);
     for (const shard of ALL) {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { buffer } from "node:stream/consumers";
 import { until } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { EMPTY } from "../src/buffers.ts";
 import { RequestParser, unparse } from "../src/resp/parser.ts";

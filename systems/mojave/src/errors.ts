@@ -20,14 +20,7 @@ export class MojaveError extends Error {
  * - `refused`: this is not possible in the current state; the message says when it is.
  */
 export type MojaveErrorCode =
-  | "usage"
-  | "config"
-  | "invalid"
-  | "exists"
-  | "missing"
-  | "unreachable"
-  | "not-leader"
-  | "refused";
+  "usage" | "config" | "invalid" | "exists" | "missing" | "unreachable" | "not-leader" | "refused";
 
 export { codeOf, messageOf } from "@coracle/pod/reason";
 

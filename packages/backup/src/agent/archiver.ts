@@ -157,7 +157,7 @@ export class Archiver {
   /** Resolves once no member has been stopping for `quietMs`, or all have stopped and their logs are archived. */
   async #untilNoneStops(quietMs: number, signal: AbortSignal): Promise<void> {
     const logs = this.#finalLogs;
-    for (let leftMs = quietMs; logs.isStopUnderWay || (logs.hasMembers && leftMs > 0); ) {
+    for (let leftMs = quietMs; logs.isStopUnderWay || (logs.hasMembers && leftMs > 0);) {
       const { stops } = logs;
       await sleep({ ...this.#context, signal }, FLUSH_POLL_MS);
       signal.throwIfAborted();

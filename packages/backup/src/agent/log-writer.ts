@@ -72,7 +72,7 @@ export class LogWriter {
     }
     let last = await this.#readAfter(this.#branch.tip);
     const batches = [last];
-    for (let sizeBytes = 0; last.completeAtMs === undefined && batches.length < MAX_READS; ) {
+    for (let sizeBytes = 0; last.completeAtMs === undefined && batches.length < MAX_READS;) {
       const end = last.entries.at(-1);
       for (const { data } of last.entries) sizeBytes += ENTRY_HEADER_BYTES + data.length;
       if (!end || sizeBytes >= TARGET_SEGMENT_BYTES) break;

@@ -191,7 +191,7 @@ async function findTimeline(
 
 /** Resolves with the time up to which the log is complete, which is `minMs` at least. */
 async function archiveToEnd(context: ShardContext, writer: LogWriter, minMs: number): Promise<number> {
-  for (let waits = 0; waits < MAX_WAITS; ) {
+  for (let waits = 0; waits < MAX_WAITS;) {
     const batch = await writer.read();
     await context.confirm();
     await writer.append(batch);

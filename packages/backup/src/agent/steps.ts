@@ -62,7 +62,7 @@ export async function repeat(
   step: () => Promise<unknown>,
 ): Promise<void> {
   const { runtime, signal, intervalMs } = context;
-  for (let failures = 0; !signal.aborted; ) {
+  for (let failures = 0; !signal.aborted;) {
     const startedAtMs = runtime.wallMs();
     try {
       const outcome = await step();

@@ -181,7 +181,7 @@ class BucketDestination implements Destination {
   async *get(key: string, signal?: AbortSignal): Chunks {
     const object = { ...this.#objectAt(key), VersionId: await this.#versionOf(key, signal) };
     let backoff = this.#backoff(signal);
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const from = offset;
       const command = new GetObjectCommand({ ...object, ...(from > 0 && { Range: `bytes=${from}-` }) });
       const { Body, ContentRange } = await this.#request(key, signal, (options) => this.#client.send(command, options));
@@ -246,7 +246,7 @@ class BucketDestination implements Destination {
     signal?: AbortSignal,
   ): AsyncIterable<ListObjectVersionsOutput> {
     const { Bucket, Key: Prefix } = this.#objectAt(folder);
-    for (let from = query; ; ) {
+    for (let from = query; ;) {
       const command = new ListObjectVersionsCommand({ ...from, Bucket, Prefix });
       const page = await this.#request(folder, signal, (options) => this.#client.send(command, options));
       const { NextKeyMarker: KeyMarker, NextVersionIdMarker: VersionIdMarker } = page;
@@ -268,7 +268,7 @@ class BucketDestination implements Destination {
     signal?: AbortSignal,
   ): AsyncIterable<ListObjectsV2Output> {
     const { Bucket, Key: Prefix } = this.#objectAt(folder);
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const command = new ListObjectsV2Command({ Bucket, Prefix, ...query, ContinuationToken: token });
       const page = await this.#request(folder, signal, (options) => this.#client.send(command, options));
       const next = page.NextContinuationToken;
@@ -339,7 +339,7 @@ class BucketDestination implements Destination {
   }
 
   async #request<T>(key: string, signal: AbortSignal | undefined, send: Send<T>, maxMs = MAX_REQUEST_MS): Promise<T> {
-    for (const backoff = this.#backoff(signal); ; ) {
+    for (const backoff = this.#backoff(signal); ;) {
       try {
         return await this.#attempt(key, signal, send, maxMs);
       } catch (error) {

@@ -51,7 +51,7 @@ export async function* piecesOf(part: Part, content: Chunks): AsyncGenerator<Pie
   const buffer = Buffer.allocUnsafe(PIECE_BYTES);
   let [offset, filled] = [0, 0];
   for await (const chunk of content)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const slice = chunk.subarray(at, at + PIECE_BYTES - filled);
       buffer.set(slice, filled);
       at += slice.length;

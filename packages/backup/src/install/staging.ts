@@ -65,7 +65,7 @@ export class Staging {
   }
 
   async *#read(part: Part, start: number): Chunks {
-    for (let offset = start; ; ) {
+    for (let offset = start; ;) {
       if (typeof part === "string") this.progress = { phase: "base", done: offset };
       this.wanted = { part, offset };
       this.#events.emit("settled");

@@ -128,7 +128,7 @@ export async function withOlderRoutes<T>(
   attempt: (routes: readonly Route[], warnings: readonly string[]) => Promise<T>,
 ): Promise<T> {
   const warnings: string[] = [];
-  for (let routes = best; ; ) {
+  for (let routes = best; ;) {
     try {
       return await attempt(routes, warnings);
     } catch (error) {

@@ -78,7 +78,7 @@ async function* framesOf(content: Chunks): AsyncGenerator<Frame> {
   let buffer = Buffer.alloc(HEADER_BYTES);
   let filled = 0;
   for await (const chunk of content) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const part = chunk.subarray(offset, offset + buffer.length - filled);
       buffer.set(part, filled);
       offset += part.length;

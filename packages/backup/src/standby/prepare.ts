@@ -218,7 +218,7 @@ export class Preparation {
     const { runtime, log, signal } = this.#context;
     const leftMs = aliveForMs(first, this.#members.links);
     if (leftMs > 0) log(`waiting up to ${Math.ceil(leftMs / 1000)} s for a sign of life from the source`);
-    for (const endMs = runtime.wallMs() + leftMs; runtime.wallMs() < endMs; ) {
+    for (const endMs = runtime.wallMs() + leftMs; runtime.wallMs() < endMs;) {
       await sleep(this.#context, Math.min(2 * POLL_MS, endMs - runtime.wallMs()));
       signal.throwIfAborted();
       const catalogue = await this.#unlessAway("read", () => this.#reader.catalogue(source));

@@ -42,7 +42,7 @@ export async function sendBase(sender: Sender, given: readonly Link[], origin: C
   const isLoading = (link: Link) => nextOf(link)?.done !== undefined;
   // A piece for no part waits for the member like any other.
   const settle = async (link: Link, request: Promise<void>): Promise<void> => {
-    for (await request; isLoading(link) && !nextOf(link)?.wanted; )
+    for (await request; isLoading(link) && !nextOf(link)?.wanted;)
       await link.call("base-piece", { base: origin.base, part: "", offset: 0 });
   };
   const begin = (link: Link) =>

@@ -9,7 +9,7 @@ export function sharedWithSuccessor(records: Promotions, store: string, successo
   const claims = records.claim.filter((each) => !isEnding(each) && !isWithdrawn(records, each));
   // The successor may have been replaced in turn.
   const seen = new Set<Claim>();
-  for (let claim: Claim | undefined = successor; claim && !seen.has(claim); ) {
+  for (let claim: Claim | undefined = successor; claim && !seen.has(claim);) {
     seen.add(claim);
     const { store: child, atMs }: Claim = claim;
     const began: Claim | undefined = claims.findLast(

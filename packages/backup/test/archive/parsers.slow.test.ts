@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { tempDir } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { checkSchedule, listBackups, parseRetention, parseTime, unpackBackup } from "../../src/archive.ts";
 import { isBackupError } from "../../src/errors.ts";

@@ -41,7 +41,7 @@ export async function compareMembers(
   pace: Pace,
 ): Promise<MemberDigest[]> {
   const hashes = new Map<string, Hash>([self, ...others].map((member) => [member, createHash("sha256")]));
-  for (let cursor: string | undefined; ; ) {
+  for (let cursor: string | undefined; ;) {
     const { index, byMember } = await askAll(ask, [...hashes.keys()], cursor, pace);
     const own = byMember.get(self);
     if (!own) return [];

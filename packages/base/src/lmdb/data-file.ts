@@ -26,7 +26,7 @@ export class DataFile {
 
   /** Fills `target`, and returns it. */
   read(target: Buffer, position: number): Buffer {
-    for (let filled = 0; filled < target.length; ) {
+    for (let filled = 0; filled < target.length;) {
       const count = readSync(this.#fd, target, filled, target.length - filled, position + filled);
       if (count === 0) throw this.truncated();
       filled += count;

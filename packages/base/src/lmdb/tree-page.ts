@@ -43,7 +43,7 @@ export class PageRow {
   /** Visits the rows of this leaf whose values follow their keys, by ascending offset. */
   forEachInLeaf(visit: (keyStart: number, keyEnd: number, end: number) => void): void {
     const { page } = this;
-    for (let node = PAGE.header + uint16At(page, PAGE.upper); node < page.length; ) {
+    for (let node = PAGE.header + uint16At(page, PAGE.upper); node < page.length;) {
       const keyEnd = valueStart(page, node);
       const end = keyEnd + inlineBytes(page, node);
       if (flagsOf(page, node) === 0) visit(node + NODE.key, keyEnd, end);

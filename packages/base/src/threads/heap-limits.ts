@@ -1,9 +1,9 @@
-/** Node.js 20's default. V8 divides it by three, so one collection promotes at most 16 MiB. */
+/** V8 divides this by three, so one collection promotes at most 16 MiB. */
 const YOUNG_GENERATION_MIB = 48;
 
 /**
  * A worker's `resourceLimits`, such that a full heap ends the thread and not the process. Node.js grants a thread only
- * 16 MiB above its limit while it ends, and the larger young generation of Node.js 24 overshoots that.
+ * 16 MiB above its limit while it ends, and its default young generation overshoots that.
  */
 export const heapLimits = (oldGenerationMib: number) => ({
   maxOldGenerationSizeMb: oldGenerationMib,

@@ -41,7 +41,7 @@ export async function superviseThread<Ready>(
   if (ready === undefined) throw (await thread.ended).reason;
   let isStopping = false;
   const supervise = async (): Promise<void> => {
-    for (let earlyDeaths = 0; ; ) {
+    for (let earlyDeaths = 0; ;) {
       const { reason, servedMs } = await thread.ended;
       if (isStopping) return;
       onExit(reason);

@@ -54,7 +54,7 @@ export const encodeBatch = (items: readonly Uint8Array[]): Uint8Array =>
 export async function decodeBatch(batch: Uint8Array, onItem: (item: Uint8Array) => void): Promise<void> {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.length);
   let count = 0;
-  for (let at = 0; at < batch.length; ) {
+  for (let at = 0; at < batch.length;) {
     const start = at + LENGTH_BYTES;
     const end = start <= batch.length ? start + view.getUint32(at) : Number.POSITIVE_INFINITY;
     if (batch.length > MAX_BROADCAST_BYTES || end > batch.length) throw new WireError("protocol", "a malformed bundle");

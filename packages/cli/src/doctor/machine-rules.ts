@@ -2,19 +2,14 @@
 import type { MachineFacts, Rule } from "./types.ts";
 
 const GIB = 2 ** 30;
-const MIN_NODE_VERSION = [20, 19] as const;
-
-const isOlder = (version: string, [major, minor]: readonly [number, number]): boolean => {
-  const [ownMajor = 0, ownMinor = 0] = version.replace(/^v/, "").split(".").map(Number);
-  return ownMajor < major || (ownMajor === major && ownMinor < minor);
-};
+const MIN_NODE_MAJOR = 26;
 
 export const machineRules: Readonly<Record<string, Rule<MachineFacts>>> = {
   node: ({ nodeVersion }) =>
-    isOlder(nodeVersion, MIN_NODE_VERSION) && {
+    Number.parseInt(nodeVersion.slice(1), 10) < MIN_NODE_MAJOR && {
       level: "fault",
       what: `Node.js is ${nodeVersion}`,
-      means: `coracle needs ${MIN_NODE_VERSION.join(".")} or later`,
+      means: `coracle needs ${MIN_NODE_MAJOR} or later`,
       fix: "install a newer Node.js: https://nodejs.org",
     },
   kubectl: ({ kubectl }) =>

@@ -55,7 +55,7 @@ export class ShrinkRun {
   async run(): Promise<void> {
     const { original, repeat } = this.#options;
     const search = shrink(original);
-    for (let next = search.next(); ; ) {
+    for (let next = search.next(); ;) {
       if (next.done) {
         await this.#update({ isComplete: true });
         break;

@@ -28,7 +28,7 @@ require("http").createServer((request, response) => {
 function statefulSetOf(name: string) {
   const server = {
     name: "server",
-    image: "node:20",
+    image: "node:26",
     command: ["node", "-e", SERVER],
     ports: [{ containerPort: 8000 }],
     readinessProbe: { tcpSocket: { port: 8000 }, periodSeconds: 1 },

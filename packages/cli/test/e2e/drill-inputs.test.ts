@@ -23,7 +23,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 1
       containers:
-        - { name: notes, image: "node:20", command: [node, -e, ${JSON.stringify(SERVER)}], ports: [{ containerPort: 8000 }] }
+        - { name: notes, image: "node:26", command: [node, -e, ${JSON.stringify(SERVER)}], ports: [{ containerPort: 8000 }] }
 `;
 
 /** `misdeed` runs while a fault is in force. */

@@ -57,12 +57,6 @@ export const forgetfulDns = "dnsCacheSeconds: 0\n";
  */
 const netOf = async (site: number): Promise<number> => 100 + 10 * (await processSlot()) + site;
 
-/** Node.js 20 optimizes functions so early that these short-lived processes spend a seventh of their CPU time on it. */
-const optimizesLater = process.version.startsWith("v20.") && {
-  CORACLE_V8_FLAGS: "--interrupt-budget=1000000",
-  NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, "v8-flags.cjs"))}`,
-};
-
 /**
  * `settings` is added to the cluster's config.yaml, and `variables` to the environment of every command. Clusters of one
  * test that run side by side each need another `site`, from 0 to 9.
@@ -78,7 +72,6 @@ export async function install(
   const env = {
     ...process.env,
     ...GO_CLIENT_ENV,
-    ...optimizesLater,
     ...variables,
     CORACLE_HOME: home,
     KUBECONFIG: join(home, "kubeconfig"),

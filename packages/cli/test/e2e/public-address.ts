@@ -117,7 +117,7 @@ async function startApplication(load: NodeJS.Require, { url, fund }: PublicChain
     const reader = readers[nonce % 2];
     const data = ethers.toBeHex(nonce, 32);
     const raw = await wallet.signTransaction({ ...fees, nonce, to: address, data, gasLimit: 50_000n });
-    for (let sentAt = 0; await pause(POLL_MS, stopped.signal); ) {
+    for (let sentAt = 0; await pause(POLL_MS, stopped.signal);) {
       // A node's pool dies with it.
       if (Date.now() - sentAt > RESEND_MS) {
         sentAt = Date.now();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeProtobuf } from "../../src/apiserver/protobuf/decode.ts";
 import { WireError } from "../../src/apiserver/protobuf/reader.ts";

@@ -2,7 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { createJournal, dropUnsynced } from "../../src/faults/storage/journal.ts";
 import { mulberry32 } from "../../src/faults/trigger.ts";

@@ -114,7 +114,7 @@ it("if the registry itself filled the disk, deletions succeed, also after a rest
     );
   /** The log frees the room that it has used, so a later attempt may succeed after a refusal. */
   const writer = async (name: string) => {
-    for (let i = 0, refusals = 0; refusals < (names(full).length > 15 ? 20 : 250); ) {
+    for (let i = 0, refusals = 0; refusals < (names(full).length > 15 ? 20 : 250);) {
       if (await create(name, i)) [i, refusals] = [i + 1, 0];
       else {
         refusals++;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type JsonObject, jsonClone } from "../../src/machinery/json.ts";
 import { applyJsonPatch } from "../../src/machinery/patch/json-patch.ts";

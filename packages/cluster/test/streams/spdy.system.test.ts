@@ -4,7 +4,7 @@ import { duplexPair } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { deflateSync } from "node:zlib";
 import { until } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 import { StreamError } from "../../src/streams/errors.ts";
 import { SpdyConnection } from "../../src/streams/spdy/connection.ts";

@@ -50,7 +50,7 @@ function processorMs(): number {
 /** In the order of the history. */
 export function excerptOf(rules: ExcerptRules | undefined, wanted: History, history: History): Excerpt {
   const kept = new Set(wanted);
-  for (let size = -1; size < kept.size; ) {
+  for (let size = -1; size < kept.size;) {
     size = kept.size;
     for (const each of rules?.needs?.([...kept], history) ?? []) kept.add(each);
   }
@@ -103,7 +103,7 @@ export function minimize(checker: Checker, finding: Finding, history: History, n
 function fewestOf(all: History, proves: (others: History) => boolean, isSpent: () => boolean): History {
   let kept = all;
   for (let size = Math.ceil(all.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2))
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       if (isSpent()) return kept;
       const fewer = kept.toSpliced(at, size);
       if (proves(fewer)) kept = fewer;

@@ -60,7 +60,7 @@ export const packTransactions = (transactions: readonly Transaction[]): Bytes =>
 export function unpackTransactions(packed: Bytes): readonly Transaction[] {
   const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
   const transactions: Transaction[] = [];
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     const end = at + 24 + view.getUint32(at + 20);
     transactions.push(decodeTransaction(packed.slice(at + 24, end), packed.slice(at, at + 20)));
     at = end;

@@ -24,7 +24,7 @@ export interface VerifiedBlock {
 /** Yields this block and its stored ancestors. Throws DamageError if one is wrong, or is missing but not pruned. */
 export function* verifiedBlocks(store: ChainStore, newest: Hash): Generator<VerifiedBlock> {
   const oldest = store.mark("oldest") ?? EMPTY;
-  for (let hash = newest, mayBePruned = false; ; ) {
+  for (let hash = newest, mayBePruned = false; ;) {
     const found = store.file.verify(MISMATCH, () => readVerified(store, hash));
     if (!found?.body && !mayBePruned) throw store.file.damaged("a block is missing");
     if (!found) return;

@@ -10,7 +10,7 @@ export function readChanges(
 ): StateChanges {
   const accounts: AccountChange[] = [];
   const codes = new Map<string, Hash>();
-  for (let at = start; at < start + size; ) {
+  for (let at = start; at < start + size;) {
     const { data } = view;
     const exists = data.getUint32(at + 32, true) !== 0;
     const hasNewCode = data.getUint32(at + 44, true) !== 0;

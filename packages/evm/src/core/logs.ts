@@ -21,7 +21,7 @@ export function readLogs(core: Pick<CoreExports, "logsAt" | "logsEnd">, view: Me
   const logs: Log[] = [];
   const start = core.logsAt();
   const end = start + core.logsEnd();
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const topicsAt = at + HEAD_SIZE;
     const count = view.data.getUint32(at + 32, true);
     const size = view.data.getUint32(at + 36, true);

@@ -203,7 +203,7 @@ export class Translator {
 /** The offsets where functions begin: 0 and the targets that the interpreter has reached, or with `isEager` all. */
 function entriesOf({ code, isJumpable, isSeen }: Contract, isEager: boolean): readonly number[] {
   const entries = new Set([0]);
-  for (let at = 0; at < code.length; ) {
+  for (let at = 0; at < code.length;) {
     const opcode = code[at] as number;
     const next = at + (opcode >= 0x60 && opcode < 0x80 ? opcode - 0x5e : 1); // Skip the data of a PUSH.
     if (isEager ? isJumpable(at) : isSeen(at)) entries.add(at);

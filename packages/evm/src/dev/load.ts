@@ -126,7 +126,7 @@ function blocksOf({ blocks = [], transactions = [], best_block_number: best }: V
     transactions.map((each) => [`${toHex(each.block_hash)} ${each.info.transaction_index}`, each]),
   );
   const chain = [executedBlockOf(newest, results)];
-  for (let { header } = newest; ; ) {
+  for (let { header } = newest; ;) {
     const parent = byHash.get(toHex(header.parentHash));
     if (!parent) return chain.reverse();
     if (parent.header.number !== header.number - 1n)

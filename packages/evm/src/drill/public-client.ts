@@ -84,7 +84,7 @@ export class PublicClient {
   }
 
   async #listen(first: string | undefined): Promise<void> {
-    for (let id = first; await this.#pause(); ) {
+    for (let id = first; await this.#pause();) {
       const { result = [], error } = await this.#call<readonly { readonly transactionHash: string }[]>(
         this.#filterAddress,
         "eth_getFilterChanges",

@@ -28,7 +28,7 @@ export function decodeRlp(bytes: Bytes, { maxDepth = MAX_DEPTH, maxItems = MAX_I
 
 /** Splits concatenated items, such as the blocks of an exported chain. Each result is a view of the input. */
 export function* splitRlp(bytes: Bytes): Generator<Bytes> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { end } = readHead(bytes, at, bytes.length);
     yield bytes.subarray(at, end);
     at = end;
@@ -86,7 +86,7 @@ export class RlpFields {
     if (end !== bytes.length) throw malformed(`${bytes.length - end} bytes follow the item`, end);
     if (!isList) throw expected("a list");
     this.#bytes = bytes;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const head = readHead(bytes, at, end);
       if (this.#heads.push(head) >= MAX_ITEMS) throw tooManyItems();
       at = head.end;
@@ -173,7 +173,7 @@ function read(bytes: Bytes, { isList, start, end }: Head, remaining: { depth: nu
   if (!isList) return start === end ? EMPTY : bytes.subarray(start, end);
   if (--remaining.depth < 0) throw new EvmError("too-large", "RLP: lists are nested deeper than this place allows");
   const items: Rlp[] = [];
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const head = readHead(bytes, at, end);
     items.push(read(bytes, head, remaining));
     at = head.end;

@@ -74,7 +74,7 @@ export function setUndoDataIndexed(
 export function pruneArchive(writer: RowWriter, archive: Archive, newest: number): Archive {
   const end = Math.min(newest - archive.history, archive.oldest + MAX_VERSIONS);
   let { oldest } = archive;
-  for (let rows = 0; oldest < end && rows < MAX_ROWS; ) {
+  for (let rows = 0; oldest < end && rows < MAX_ROWS;) {
     setArchived(writer, archivedVersion(writer, oldest++), false);
     const undoData = writer.getUndoData(oldest);
     setUndoDataIndexed(writer, oldest, undoData, false);

@@ -45,7 +45,7 @@ function packBucket(rows: readonly UndoRow[]): Bytes {
 export function findRow(bucket: Bytes, key: RowKey): Bytes | undefined {
   const encodedKey = rowKeyBytes(key);
   const buffer = Buffer.from(bucket.buffer, bucket.byteOffset, bucket.length);
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const rowAt = at + 1 + (buffer[at] as number);
     const end = rowAt + 4 + buffer.readUInt32BE(rowAt);
     if (buffer[at] === encodedKey.length && buffer.compare(encodedKey, 0, encodedKey.length, at + 1, rowAt) === 0)
@@ -57,7 +57,7 @@ export function findRow(bucket: Bytes, key: RowKey): Bytes | undefined {
 
 export function* unpackRows(bucket: Bytes): Generator<UndoRow> {
   const buffer = Buffer.from(bucket.buffer, bucket.byteOffset, bucket.length);
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const rowAt = at + 1 + (buffer[at] as number);
     const end = rowAt + 4 + buffer.readUInt32BE(rowAt);
     yield [

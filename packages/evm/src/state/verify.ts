@@ -26,7 +26,7 @@ function requireTrue({ file }: DiskStorage, problem: string, check: () => boolea
 
 /** Checks each row against the state that is the newest when its turn comes. Rejects with a DamageError. */
 export async function verifyNewestState(disk: DiskStorage, pace: Pace): Promise<void> {
-  for (let start: RowKey | undefined = ""; start !== undefined; ) {
+  for (let start: RowKey | undefined = ""; start !== undefined;) {
     const root = disk.versions.at(-1)?.root ?? EMPTY_ROOT;
     const keys: readonly RowKey[] = disk.keysFrom(start, ROWS_PER_SLICE + 1);
     const rows = cached(disk.getUncached);

@@ -79,7 +79,7 @@ export class FunctionWriter {
   /** The body is `[loop] block (instructions) end, halt`: a branch out of the block fails the frame. */
   write(): Uint8Array {
     const patchOffsets = this.#writePrologue();
-    for (let at: number | undefined = this.#entry; at !== undefined; ) at = this.#writeInstruction(at);
+    for (let at: number | undefined = this.#entry; at !== undefined;) at = this.#writeInstruction(at);
     this.#patchGasCharge();
     const { needed, growth } = this.#stack;
     this.#emit.writer.fill(patchOffsets.needed, needed * 32);

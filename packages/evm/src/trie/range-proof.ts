@@ -37,7 +37,7 @@ function commitmentsUpTo(key: string, proof: readonly Bytes[], root: Hash): read
   const nodes = [...proof];
   let node = nodes.shift();
   if (!node || !areEqual(rootFrom(referenceTo(node)), root)) throw wrongProof();
-  for (let depth = 0; ; ) {
+  for (let depth = 0; ;) {
     const items = splitRlpList(node);
     let next: Bytes;
     if (items.length === 17) {

@@ -32,7 +32,7 @@ export function prove(rows: TrieRows, key: string): Bytes[] {
   const add = (node: Bytes): void => {
     if (node.length >= 32 || nodes.length === 0) nodes.push(node);
   };
-  for (let path = ""; ; ) {
+  for (let path = ""; ;) {
     const row = rows.node(path);
     if (!row) return nodes;
     const node = decodeRow(row);

@@ -59,7 +59,7 @@ function applyChanges(
   if (node?.kind !== "branch") return buildSubtree(mergeLeaves(node, changes), path.length) ?? undefined;
   const branch = splitExtension(node, path.length, changes);
   const branchPath = path + branch.path;
-  for (let start = 0; start < changes.length; ) {
+  for (let start = 0; start < changes.length;) {
     const [key] = changes[start] as Change;
     const end = endOfGroup(changes, start, branchPath.length);
     // Changes outside of this branch can only be removals of keys that do not exist.

@@ -6,7 +6,7 @@ import { childKindAt, decodeRow, encodeStoredBranch, type StoredNode, type TrieR
 
 /** Whether the trie refers to the leaf with this key, or to a row at this position. Undefined if it has no top node. */
 export function leadsTo(rows: TrieRows, target: string): boolean | undefined {
-  for (let path = ""; ; ) {
+  for (let path = ""; ;) {
     const row = rows.node(path);
     if (!row) return undefined;
     if (path === target) return true;

@@ -72,7 +72,7 @@ export class TrieStateReader implements RowReader {
 
   /** Walks from the root along the key's digits. Returns undefined if the trie shows that the key does not exist. */
   #walkToValue(trie: TrieRows, nodeKeyAt: (path: string) => RowKey, key: string): Bytes | undefined {
-    for (let path = ""; ; ) {
+    for (let path = ""; ;) {
       const row = this.get(nodeKeyAt(path));
       if (!row) return undefined;
       const node = decodeRow(row);

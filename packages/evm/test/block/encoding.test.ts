@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeBlock, encodeBlock, ommersHashOf, transactionsRootOf } from "../../src/block/block.ts";
 import { bloomOf, joinBlooms, mayContain } from "../../src/block/bloom.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { curves } from "../../src/crypto/curve.ts";
 import { CURVE_ORDER, recoverAddress, sign } from "../../src/crypto/signature.ts";

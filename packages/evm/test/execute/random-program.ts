@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /**
  * How many words an instruction takes, and whether it returns one. Whether it does anything of interest depends on its

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { fromHex } from "../../src/bytes/hex.ts";
 import { toInteger } from "../../src/bytes/integers.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { systemContracts } from "../../src/block/contracts.ts";
 import { toHex } from "../../src/bytes/hex.ts";

@@ -1,5 +1,5 @@
 /** Compares powers in WebAssembly with the same powers of JavaScript's integers. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { fromInteger, toInteger } from "../../src/bytes/integers.ts";
 import { smallModexp } from "../../src/precompiles/small-modexp.ts";

@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { openStateStore, toWord } from "../../dist/index.js";
 
 const store = openStateStore({ dir: workerData.dir, readOnly: true });
-for (let number = 0n; number < workerData.last; ) {
+for (let number = 0n; number < workerData.last;) {
   if (store.head) {
     number = store.head.block.number;
     const reader = store.reader();

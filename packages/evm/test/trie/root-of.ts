@@ -30,7 +30,7 @@ function build(sorted, from, to, depth) {
   }
   const children = Array(16).fill(NO_NODE);
   const endsHere = firstKey.length === depth;
-  for (let start = endsHere ? from + 1 : from; start < to; ) {
+  for (let start = endsHere ? from + 1 : from; start < to;) {
     const digit = digitAt(sorted[start][0], depth);
     let end = start + 1;
     while (end < to && digitAt(sorted[end][0], depth) === digit) end++;

@@ -41,7 +41,7 @@ function keyFrom(random) {
 function valueProven(root, key, proof) {
   const nodes = new Map(proof.map((node) => [Buffer.from(keccak256(node)).toString("hex"), decodeRlp(node)]));
   let node = nodes.get(Buffer.from(root).toString("hex"));
-  for (let path = key; ; ) {
+  for (let path = key; ;) {
     if (node.length === 17) {
       node = resolve(nodes, node[Number.parseInt(path[0], 16)]);
       path = path.slice(1);

@@ -73,7 +73,7 @@ export class LogIndex {
   /** The entries after `after` up to `through`, as counts per epoch. */
   counts(after: number, through: number): EpochCount[] {
     const counts: EpochCount[] = [];
-    for (let at = after + 1; at <= through; ) {
+    for (let at = after + 1; at <= through;) {
       const next = this.#runs.find((run) => run.first > at)?.first ?? Infinity;
       const end = Math.min(through + 1, next);
       counts.push({ epoch: this.epochAt(at) ?? 0, count: end - at });

@@ -63,7 +63,7 @@ export function checkBlock(first: number, count: number, bytes: Buffer): Block {
 
 export function recordsOf(block: Block): Uint8Array[] {
   const records: Uint8Array[] = [];
-  for (let at = 0; at < block.bytes.length; ) {
+  for (let at = 0; at < block.bytes.length;) {
     const end = at + LENGTH_BYTES + block.bytes.readUInt32BE(at);
     records.push(block.bytes.subarray(at + LENGTH_BYTES, end));
     at = end;

@@ -107,7 +107,7 @@ export class Storage {
     const hasNoBase = first === 1 || (isComplete && first === applied.index + 1);
     let base: Position = hasNoBase && first > 1 ? applied : { epoch: 0, index: 0 };
     const runs: { epoch: number; first: number }[] = [];
-    for (let index = first; index <= this.#wal.lastIndex; ) {
+    for (let index = first; index <= this.#wal.lastIndex;) {
       const records = await this.#wal.read(index, READ_BYTES);
       for (const [i, record] of records.entries()) {
         // Applied entries are not cached, but compaction must know their size.

@@ -66,7 +66,7 @@ export class WatchedApply {
    */
   apply(entries: readonly Entry[], mayGoOn?: () => boolean): readonly unknown[] {
     const results: (readonly unknown[])[] = [];
-    for (let done = 0; done < entries.length; ) {
+    for (let done = 0; done < entries.length;) {
       const { index } = entries[done] as Entry;
       const count = Math.min(mayGoOn ? 1 : entries.length - done, this.#batchEnd(index) - index + 1);
       if (count <= 0) break;

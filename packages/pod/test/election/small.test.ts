@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { watchLag } from "../../src/election/lag.ts";
 import { microTime, parseMicroTime } from "../../src/election/micro-time.ts";

@@ -28,7 +28,7 @@ export class World {
   at(time: number, run: () => void): () => void {
     const entry: Entry = { at: time, run, isCancelled: false };
     let low = 0;
-    for (let high = this.#queue.length; low < high; ) {
+    for (let high = this.#queue.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((this.#queue[middle]?.at ?? 0) <= time) low = middle + 1;
       else high = middle;

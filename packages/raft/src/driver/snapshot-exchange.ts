@@ -140,7 +140,7 @@ const nameOf = ({ meta, sizeBytes, fingerprint }: StoredSnapshot): string =>
 async function* readFrom(path: string, offset: number): AsyncIterable<Uint8Array> {
   const file = await open(path, "r");
   try {
-    for (let at = offset; ; ) {
+    for (let at = offset; ;) {
       const bytes = Buffer.allocUnsafe(READ_BYTES);
       const { bytesRead } = await file.read(bytes, 0, READ_BYTES, at);
       if (bytesRead === 0) return;

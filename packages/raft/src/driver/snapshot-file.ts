@@ -74,7 +74,7 @@ export async function* readChunks(path: string): AsyncIterable<Uint8Array> {
   const reader = await Reader.open(path);
   try {
     await reader.head();
-    for (let checksum = 0; ; ) {
+    for (let checksum = 0; ;) {
       const chunk = await reader.chunk(checksum);
       if (!chunk) break;
       checksum = chunk.checksum;

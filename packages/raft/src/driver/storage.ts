@@ -68,7 +68,7 @@ export class Storage {
   /** Reads the log after `snapshot`, which is the current state. Rejects with RaftError `corrupt`. */
   async recover(snapshot: SnapshotMeta | undefined): Promise<RestoredState & { readonly isLogDiscarded: boolean }> {
     const replay = new LogReplay();
-    for (let record = this.#wal.firstIndex; record <= this.#wal.lastIndex; ) {
+    for (let record = this.#wal.firstIndex; record <= this.#wal.lastIndex;) {
       const records = await this.#wal.read(record, READ_BYTES).catch((error: unknown) => {
         throw storageFailure(error);
       });

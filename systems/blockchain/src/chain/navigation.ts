@@ -58,7 +58,7 @@ export function missingBlocks(tree: HeaderTree, limit: number, target: Entry): E
   const start = firstUnlinked(tree, target);
   const end = Math.min(target.height, start + DOWNLOAD_WINDOW - 1);
   // Entries point only to their parents. So walk down in parts, each as long as all before it, until there are enough.
-  for (let from = start; from <= end && found.length < limit; ) {
+  for (let from = start; from <= end && found.length < limit;) {
     const to = Math.min(end, from + Math.max(limit, from - start) - 1);
     const part: Entry[] = [];
     for (let at = target.ancestor(to); at && at.height >= from; at = at.parent)

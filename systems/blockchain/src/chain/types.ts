@@ -329,9 +329,7 @@ export interface VerifyOptions {
  * - `automatic`: the oldest blocks are pruned whenever all together take more than `targetBytes`.
  */
 export type PruneMode =
-  | { readonly kind: "off" }
-  | { readonly kind: "manual" }
-  | { readonly kind: "automatic"; readonly targetBytes: number };
+  { readonly kind: "off" } | { readonly kind: "manual" } | { readonly kind: "automatic"; readonly targetBytes: number };
 
 /** A component, such as the wallets, that keeps old blocks or transactions from being pruned. */
 export interface BlockHolder {

@@ -84,7 +84,7 @@ async function* batchesOf(
   last: number,
   pinned: ReadonlyMap<number, string>,
 ): AsyncGenerator<readonly Buffer[]> {
-  for (let next = first, count = 1; next <= last; ) {
+  for (let next = first, count = 1; next <= last;) {
     const heights = Array.from({ length: Math.min(count, last - next + 1) }, (_, index) => next + index);
     const blocks = await firstBlocksOf(node, heights, pinned);
     yield blocks;

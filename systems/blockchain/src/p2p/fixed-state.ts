@@ -9,14 +9,7 @@ import { BlockDownloads } from "./sync/downloads.ts";
 import { HeaderSync } from "./sync/header-sync.ts";
 
 type ChangingFields =
-  | "peers"
-  | "knownPeers"
-  | "services"
-  | "listenPort"
-  | "isSyncing"
-  | "punish"
-  | "disconnect"
-  | "schedule";
+  "peers" | "knownPeers" | "services" | "listenPort" | "isSyncing" | "punish" | "disconnect" | "schedule";
 
 const MAX_RECENT_REJECTS = 50_000;
 const MAX_BLOCK_SOURCES = 1000;

@@ -94,7 +94,7 @@ class JsonChunker {
 
   /** Writes up to the next item of a lazy list, or until a chunk is full. Returns whether there is a chunk to take. */
   step(): boolean {
-    for (let open = this.#open.at(-1); open; ) {
+    for (let open = this.#open.at(-1); open;) {
       this.#advance(open);
       open = this.#open.at(-1);
       this.isLazy = open?.isLazy === true;

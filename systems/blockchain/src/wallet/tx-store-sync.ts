@@ -41,8 +41,7 @@ export interface HeightRange {
 }
 
 type QueuedEvent =
-  | { readonly of: "chain"; readonly event: ChainEvent }
-  | { readonly of: "pool"; readonly event: PoolEvent };
+  { readonly of: "chain"; readonly event: ChainEvent } | { readonly of: "pool"; readonly event: PoolEvent };
 
 /** The maximum number of events to queue during a scan. Beyond it, the scan restarts, so that memory stays bounded. */
 const MAX_QUEUED = 2_000;

@@ -26,7 +26,7 @@ export class Subscriber {
     this.#socket = socket;
     let reason: string | undefined;
     const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS);
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       try {
         for (const each of this.#decoder.push(chunk)) this.#handle(each);
         if (this.#isReady) clearTimeout(timer);

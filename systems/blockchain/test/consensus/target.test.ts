@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { devnet, regtest } from "../../src/consensus/params.ts";
 import { blockSubsidy } from "../../src/consensus/subsidy.ts";

@@ -43,7 +43,7 @@ describe("the nonce scanner", () => {
         expect(scanner.kind).toBe(kind);
         scanner.load(header, target);
         const found: number[] = [];
-        for (let done = 0; done < 3000; ) {
+        for (let done = 0; done < 3000;) {
           const nonce = scanner.scan(start + done, 3000 - done);
           if (nonce === undefined) break;
           found.push(nonce);

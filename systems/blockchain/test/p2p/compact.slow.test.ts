@@ -1,6 +1,6 @@
 /** Compact blocks (BIP 152, version 2): building, requesting and sending them, and peers that lie about them. */
 import { until } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { consensusRules } from "../../src/consensus/rules.ts";

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { P2pError } from "../../src/p2p/errors.ts";

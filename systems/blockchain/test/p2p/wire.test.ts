@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { regtest } from "../../src/consensus/params.ts";
 import { P2pError } from "../../src/p2p/errors.ts";

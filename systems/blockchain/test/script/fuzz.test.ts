@@ -1,5 +1,5 @@
 /** Any script must end with a verdict. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Checker } from "../../src/script/checker.ts";
 import { TransactionChecker } from "../../src/script/checker.ts";

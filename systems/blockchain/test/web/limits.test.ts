@@ -1,5 +1,5 @@
 /** The parts of rate limits that need no server: the token bucket, the settings, and which bucket a request uses. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Bucket, takeTokens } from "../../src/web/limits/bucket.ts";
 import { chargesOf, type LimitedRequest } from "../../src/web/limits/charges.ts";

@@ -187,7 +187,7 @@ export class KvSource implements BackupSource {
   /** The last known time at which the log ended at this position. Rejects with `log-gap` if it never did. */
   #lastTimeAt(shard: number, position: Position, signal: AbortSignal): Promise<number> {
     return this.#members.onPrimary(this.#store, shard, signal, async (client) => {
-      for (let after = position; ; ) {
+      for (let after = position; ;) {
         const { entries, completeAtMs } = await readAfter(client, after, 1);
         const next = entries.find(({ data }) => data.length > 0);
         if (next) return next.timeMs - 1;

@@ -119,7 +119,7 @@ function encode(tag: number, commands: readonly Words[]): Buffer {
 
 function decode(stored: Buffer, database: number): BuildCommand[] {
   const commands: BuildCommand[] = [];
-  for (const reader = new ByteReader(stored, 1); !reader.atEnd; ) {
+  for (const reader = new ByteReader(stored, 1); !reader.atEnd;) {
     const words: Buffer[] = [];
     for (let left = reader.varint(); left > 0; left--) words.push(reader.sized());
     commands.push({ database, words });

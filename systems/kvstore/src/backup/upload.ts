@@ -127,7 +127,7 @@ async function compare({ client, id, sent }: Upload, progress: RestoreProgress):
   if (!sent) return;
   await flush(client, id);
   const found = new RowSums();
-  for (let cursor: Buffer | string | null = ""; cursor !== null; ) {
+  for (let cursor: Buffer | string | null = ""; cursor !== null;) {
     progress.signal?.throwIfAborted();
     const [next, rows, strings, others] = (await client.call("REPLACEMENT", "SUM", id, cursor)) as SumReply;
     found.add(rows, strings, others);

@@ -51,7 +51,7 @@ export class Client implements AsyncDisposable {
   private constructor(socket: Socket, target: Target) {
     this.#socket = socket;
     this.#timeoutMs = target.timeoutMs;
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       try {
         this.#parser.push(chunk);
       } catch (error) {

@@ -69,8 +69,7 @@ export type Expression =
 
 type Body = { readonly body: readonly Statement[] };
 export type Clause =
-  | Node<"IfClause" | "ElseifClause", Body & { readonly condition: Expression }>
-  | Node<"ElseClause", Body>;
+  Node<"IfClause" | "ElseifClause", Body & { readonly condition: Expression }> | Node<"ElseClause", Body>;
 export type ForNumeric = Node<
   "ForNumericStatement",
   Body & {

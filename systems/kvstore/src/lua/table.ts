@@ -144,7 +144,7 @@ export class LuaTable {
     if (!this.#entries) return;
     const ofLastItem = this.#entries.get(this.#array.length);
     if (ofLastItem) ofLastItem.isMoved = true;
-    for (let next = this.#entries.get(this.#array.length + 1); next?.value !== undefined; ) {
+    for (let next = this.#entries.get(this.#array.length + 1); next?.value !== undefined;) {
       this.#array.push(next.value);
       next.value = undefined;
       next.isMoved = true;

@@ -123,7 +123,7 @@ export function openPayload(payload: Buffer): OpenPayload | undefined {
 export function* parseAll(parser: Parser, bytes: Buffer): Generator<RdbElement, number> {
   const views = new Views(bytes);
   let at = 0;
-  for (let next = parser.next(); !next.done; ) {
+  for (let next = parser.next(); !next.done;) {
     const start = at;
     if (typeof next.value === "number") at += next.value;
     else yield next.value;

@@ -87,7 +87,7 @@ export class Spool implements ReadablePartsTable, Disposable {
     this.#makeRoom();
     const [offset, length] = block.extent ?? [0, 0];
     const bytes = allocate(length);
-    for (let at = 0; at < length; ) at += readSync(this.#file as number, bytes, at, length - at, offset + at);
+    for (let at = 0; at < length;) at += readSync(this.#file as number, bytes, at, length - at, offset + at);
     const items = decodeRun(bytes);
     block.rows = Array.from({ length: items.length / 2 }, (_, i) => ({
       key: items[2 * i] as Buffer,
@@ -113,7 +113,7 @@ export class Spool implements ReadablePartsTable, Disposable {
       unlinkSync(this.#path);
     }
     const offset = this.#fileBytes;
-    for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at, bytes.length - at, offset + at);
+    for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at, bytes.length - at, offset + at);
     this.#fileBytes += bytes.length;
     return [offset, bytes.length];
   }

@@ -113,7 +113,7 @@ function* addInOrder(
   options: ReadOptions,
   read: (page: Page) => Reading<readonly Reply[]>,
 ): Reading<void> {
-  for (let page: Page = { start: 0, count: firstCount(options), last: undefined }; ; ) {
+  for (let page: Page = { start: 0, count: firstCount(options), last: undefined }; ;) {
     const items = yield* read(page);
     for (const item of items) sum.update(framed(item));
     if (items.length < page.count) return;

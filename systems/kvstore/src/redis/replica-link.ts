@@ -109,7 +109,7 @@ export class ReplicaLink implements Disposable {
   }
 
   async *#bytes(count: number): AsyncGenerator<Buffer> {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const chunk = await this.#reader.read();
       this.#reader.unread(chunk.subarray(left));
       yield chunk.subarray(0, left);
@@ -119,7 +119,7 @@ export class ReplicaLink implements Disposable {
 
   /** The primary sends nothing after the mark until it gets an ACK, so the mark can only be at the end of a chunk. */
   async *#bytesUntil(mark: Buffer): AsyncGenerator<Buffer> {
-    for (let tail: Buffer = EMPTY; !tail.equals(mark); ) {
+    for (let tail: Buffer = EMPTY; !tail.equals(mark);) {
       const bytes = Buffer.concat([tail, await this.#reader.read()]);
       tail = bytes.subarray(-mark.length);
       yield bytes.subarray(0, bytes.length - tail.length);

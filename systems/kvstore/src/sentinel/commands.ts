@@ -57,7 +57,7 @@ function setName(session: SentinelSession, name: Buffer): Reply {
 function hello(session: SentinelSession, args: Args): Reply {
   const version = Number(String(args[0] ?? session.respVersion));
   if (version !== 2 && version !== 3) return new ReplyError("NOPROTO unsupported protocol version");
-  for (let i = 1; i < args.length; ) {
+  for (let i = 1; i < args.length;) {
     const option = keyword(args[i]);
     const words = option === "AUTH" ? 3 : option === "SETNAME" ? 2 : Number.POSITIVE_INFINITY;
     if (i + words > args.length) return new ReplyError("ERR Syntax error in HELLO option");

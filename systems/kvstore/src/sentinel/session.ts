@@ -57,7 +57,7 @@ export class SentinelSession {
     const unmapped = (address = ""): string => address.replace(/^::ffff:/, "");
     const reachedHost = socket.servername || unmapped(socket.localAddress);
     this.#caller = { address: unmapped(socket.remoteAddress), reachedHost, isExternal };
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       if (this.isEnding) return;
       this.#parser.push(chunk);
       void this.#run();

@@ -100,7 +100,7 @@ const startsWith = (key: Buffer, prefix: Buffer): boolean => prefix.equals(key.s
 /** The different prefixes of this length among the keys that begin with `stem`, in order. */
 function* prefixes(space: ReadableKeyspace, stem: Buffer, length: number): Generator<Buffer> {
   let last: Buffer | undefined;
-  for (let start: Buffer | undefined = stem; start; ) {
+  for (let start: Buffer | undefined = stem; start;) {
     const rows: Iterable<Row> = exemptFromMemoryLimit(space.range({ start, keysOnly: true }));
     let repeats = 0;
     start = undefined;

@@ -6,7 +6,7 @@
  * Therefore the connection that a server has accepted is moved to a new socket. If Node does not expose the connection,
  * the server's own socket is used.
  */
-import { Socket } from "node:net";
+import { Socket, type SocketConstructorOpts } from "node:net";
 import { copyOf } from "../buffers.ts";
 import { Views } from "../store/encoding/views.ts";
 
@@ -35,7 +35,7 @@ export function onSharedBuffer(socket: Socket): Socket {
     return true;
   };
   const options = { handle, allowHalfOpen: accepted.allowHalfOpen, onread: { buffer: BUFFER, callback } };
-  const wrapped: Socket = new Socket(options);
+  const wrapped: Socket = new Socket(options as unknown as SocketConstructorOpts);
   // The server tracks its own socket, and waits for that to close.
   wrapped.once("close", () => socket.destroy());
   return wrapped;

@@ -194,8 +194,7 @@ interface RowsOf {
 
 /** The header, or rows of one kind. */
 export type SnapshotPart =
-  | { readonly header: SnapshotHeader }
-  | { [Kind in keyof RowsOf]: Pick<RowsOf, Kind> }[keyof RowsOf];
+  { readonly header: SnapshotHeader } | { [Kind in keyof RowsOf]: Pick<RowsOf, Kind> }[keyof RowsOf];
 
 /**
  * Reads a snapshot from chunks of any size: the header first, then rows. Ends normally only if the snapshot is

@@ -89,7 +89,7 @@ export class EthereumSide {
     const found: LockedEvent[] = [];
     // Only finding a lock resets the retry count: a restarted search gets many empty answers before it fails again.
     const findMore = async (): Promise<void> => {
-      for (const { length } = found; found.length === length; )
+      for (const { length } = found; found.length === length;)
         for (const lock of await search.next(start + 1n, signal)) found.push(lock);
     };
     while (search.nextSequence > start) await retrying(this.#options, findMore);
@@ -119,7 +119,7 @@ export class EthereumSide {
     // Ask the contract which of the rest are paid. The audited block's state may be pruned by now, so ask a newer
     // block, and first exclude the withdrawals paid since.
     const { number: newerBlock } = await retrying(this.#options, () => finalHead(this.#options));
-    for (let to = newerBlock; to > this.#block; ) {
+    for (let to = newerBlock; to > this.#block;) {
       const laterLogs = await retrying(this.#options, () =>
         ranges.readBackwards(this.#block + 1, to, this.#options.signal),
       );
@@ -141,7 +141,7 @@ export class EthereumSide {
     const topics = [TRANSFER, null, toHex(toWord(BigInt(identity.bridge)))];
     const ranges = new LogRanges(node, { address: identity.token, topics }, BATCH_SIZE);
     let sum = 0n;
-    for (let to = this.#block; to >= first; ) {
+    for (let to = this.#block; to >= first;) {
       const { from, answer } = await retrying(this.#options, () => ranges.readBackwards(first, to, signal));
       for (const { data } of answer as readonly { readonly data: string }[]) sum += BigInt(data);
       to = from - 1;

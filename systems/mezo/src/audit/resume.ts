@@ -57,7 +57,7 @@ async function requireCovered(options: AuditOptions): Promise<AuditReport> {
 /** A payout that was sent before the restore may have been mined after it. */
 async function hasPayoutAfter({ ethereum, signal }: AuditOptions, bridge: string, block: number): Promise<boolean> {
   const ranges = new LogRanges(ethereum, { address: bridge, topics: [ASSETS_UNLOCK_CONFIRMED] }, BLOCKS_PER_REQUEST);
-  for (let to = (await readHead(ethereum, "latest", signal))?.number ?? block; to > block; ) {
+  for (let to = (await readHead(ethereum, "latest", signal))?.number ?? block; to > block;) {
     const { from, answer } = await ranges.readBackwards(block + 1, to, signal);
     if ((answer as readonly unknown[]).length > 0) return true;
     to = from - 1;

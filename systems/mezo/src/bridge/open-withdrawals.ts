@@ -167,7 +167,7 @@ export class OpenWithdrawals {
 }
 
 function indexOf({ count, get }: Withdrawals, sequence: bigint): bigint | undefined {
-  for (let [low, high] = [1n, count]; low <= high; ) {
+  for (let [low, high] = [1n, count]; low <= high;) {
     const middle = (low + high) / 2n;
     const found = get(middle).sequence;
     if (found === sequence) return middle;

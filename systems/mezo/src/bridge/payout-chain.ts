@@ -33,8 +33,7 @@ export type Signed<T> = T & { readonly signatures: readonly Bytes[] };
 
 /** What one transaction does. */
 export type PayoutJob =
-  | { readonly payouts: readonly Signed<Withdrawal>[] }
-  | { readonly handover: Signed<SignerHandover> };
+  { readonly payouts: readonly Signed<Withdrawal>[] } | { readonly handover: Signed<SignerHandover> };
 
 /** The account that pays Ethereum's fees. */
 export interface FeeAccount {

@@ -117,7 +117,7 @@ export async function* blockByBlock(
   start: BlockLocator,
   store?: { flush?(): Promise<void> },
 ): AsyncGenerator<ChainUpdate> {
-  for (let locator = start, count = 1; ; ) {
+  for (let locator = start, count = 1; ;) {
     const step = await nextBlocks(bitcoin, locator, count);
     const { undoneAbove, blocks } = step;
     if (undoneAbove === undefined && blocks.length === 0) return;

@@ -42,7 +42,7 @@ export async function collect<Request>(
   const unanswered = new Set(signers);
   // Retry a signer that refused, since it may only lag, for as long as another has not answered.
   const requestFrom = async (signer: RemoteSigner<Request>) => {
-    for (let hasSigned = false; !hasSigned && !signal.aborted; ) {
+    for (let hasSigned = false; !hasSigned && !signal.aborted;) {
       try {
         signatures.set(...(await verifyAnswer(await signer.sign(request, signal), inputs, { ...options, signal })));
         reasons.set(signer, "has signed");

@@ -22,8 +22,7 @@ type UnsealedRequest =
 
 /** There is a signature in hex for each input. It is empty where the key is not one of the input's vault. */
 export type SignAnswer =
-  | { readonly key: string; readonly signatures: readonly string[] }
-  | { readonly refusal: string };
+  { readonly key: string; readonly signatures: readonly string[] } | { readonly refusal: string };
 
 export interface RemoteSigner<Request = SignRequest> {
   /** For messages. */

@@ -28,5 +28,4 @@ export interface FeedSource {
 
 /** The error is in JSON-RPC's form, with geth's message. Sending a known transaction again is not an error. */
 export type SubmitResult =
-  | { readonly hash: Hash }
-  | { readonly error: { readonly code: number; readonly message: string } };
+  { readonly hash: Hash } | { readonly error: { readonly code: number; readonly message: string } };

@@ -95,7 +95,7 @@ export class Forwarder {
   }
 
   async #send(raw: readonly Bytes[]): Promise<readonly SubmitResult[]> {
-    for (const end = performance.now() + TIMEOUT_MS; ; ) {
+    for (const end = performance.now() + TIMEOUT_MS; ;) {
       try {
         return await firstAnswer(
           this.#clients().map((client) => () => client.submit(raw)),

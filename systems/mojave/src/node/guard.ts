@@ -77,7 +77,7 @@ export class NodeGuard implements IntegritySource {
   /** Runs until the signal aborts. Rejects once damage is found: the process must then stop. */
   async watch(isInSync: () => boolean, signal: AbortSignal): Promise<void> {
     const ended = AbortSignal.any([signal, this.#damaged.signal]);
-    for (let isSaved = false; await pause(POLL_MS, ended); ) {
+    for (let isSaved = false; await pause(POLL_MS, ended);) {
       if (isSaved || !isInSync()) continue;
       if (this.quarantine.phase === "copying") {
         await this.quarantine.finish();

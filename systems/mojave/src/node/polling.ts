@@ -10,7 +10,7 @@ const MAX_ADDED_AT_ONCE = 32;
 
 /** Passes the source's waiting transactions to `keep` until its signal aborts. Never rejects. */
 export async function followWaiting({ client, signal }: Source, keep: (raw: Bytes) => void): Promise<void> {
-  for (let number = 0n; !signal.aborted; ) {
+  for (let number = 0n; !signal.aborted;) {
     try {
       const { end, raw } = await client.waiting(number);
       for (const [index, each] of raw.entries()) {

@@ -23,8 +23,7 @@ export function socketIn(dir: string): string {
 }
 
 export type Answer =
-  | { readonly result: unknown }
-  | { readonly error: { readonly code: MojaveErrorCode; readonly message: string } };
+  { readonly result: unknown } | { readonly error: { readonly code: MojaveErrorCode; readonly message: string } };
 
 export async function textOf(message: AsyncIterable<Buffer>): Promise<string> {
   const parts: Buffer[] = [];

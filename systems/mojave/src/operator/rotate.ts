@@ -43,7 +43,7 @@ export async function rotateKey(sources: Sources, text = ""): Promise<RotationRe
   const reason = whyNotNext(records, addressOfKey(key)) ?? (await whyRotationIsUnsafe(sources));
   if (reason) throw new MojaveError("refused", reason);
   await propose(log, { kind: "records", changes: [[recordNames.nextKey, key]] });
-  for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted; ) {
+  for (const signal = AbortSignal.timeout(TIMEOUT_MS); !signal.aborted;) {
     const rotation = rotationTo(records, key);
     if (rotation) return rotation;
     await waitForEvent(TIMEOUT_MS, signal, (wake) => state.subscribe(wake));

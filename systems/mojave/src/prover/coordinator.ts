@@ -66,7 +66,7 @@ class ProofCoordinator {
     const signal = this.#signal;
     const preparing = this.#prepareWitnesses();
     try {
-      for (let next = lastProven(records) + 1n; !signal.aborted; ) {
+      for (let next = lastProven(records) + 1n; !signal.aborted;) {
         for (let number = next; number < next + WINDOW; number++) this.#startProving(number);
         const proof = this.#proofs.get(next);
         if (proof) {

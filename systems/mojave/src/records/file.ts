@@ -114,7 +114,7 @@ export class RecordsFile {
 
   #addChecksums(after: Bytes): void {
     const db = this.#db;
-    for (let start = after; start.length > 0; ) {
+    for (let start = after; start.length > 0;) {
       start = db.transactionSync(() => {
         const rows = [...this.#batchAfter(start)];
         for (const { key, value } of rows) db.putSync(key, withChecksum(key, value));

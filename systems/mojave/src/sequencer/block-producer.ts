@@ -58,7 +58,7 @@ export function createBlockProducer({ sequencer, blockMs, clock, idleTracker }: 
     async run(term) {
       const throttle = new Throttle();
       // After a failover, the next block comes when the last leader would have made it.
-      for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted; ) {
+      for (let due = blockTimer.lastAt + blockMs; !term.signal.aborted;) {
         // Each round does one thing: wait until due, rotate the key, wait while paused, idle or held, or make a block.
         const now = performance.now();
         if (now < due) await pause(due - now, term.signal);

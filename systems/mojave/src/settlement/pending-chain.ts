@@ -63,7 +63,7 @@ export function pendingChainOf(
   wallet: Wallet,
 ): PendingChain {
   const entries: PendingInscription[] = [];
-  for (let end = endOf(ledger, wallet); ; ) {
+  for (let end = endOf(ledger, wallet); ;) {
     const [entry]: readonly PendingInscription[] = recordedAfter(end).flatMap((recorded) => {
       const waiting = unconfirmedOf(recorded.pair, end, ledger);
       return waiting ? [{ ...recorded, from: end, waiting }] : [];

@@ -113,7 +113,7 @@ export class CommitmentPlanner {
     if (!before) throw new MojaveError("missing", `Bitcoin has batch ${after}, which the records lack.`);
     const first = before.last + 1n;
     const writer = this.#publishesData(first, batch) ? new PayloadWriter() : undefined;
-    for (let from = first; ; ) {
+    for (let from = first; ;) {
       if (writer) await this.#write(writer, from, batch.last);
       from = batch.last + 1n;
       const isFull = (writer?.sizeBytes ?? 0) >= SPAN_LIMITS.bytes || from - first >= SPAN_LIMITS.blocks;

@@ -274,7 +274,7 @@ export async function readCommitments(
  * own signature counts, since anybody can name it as a successor.
  */
 async function firstAccountOf(bitcoin: BlockSource, chainId: bigint, account: Address, fromHeight = 0) {
-  for (let locator = await startLocator(bitcoin, fromHeight); ; ) {
+  for (let locator = await startLocator(bitcoin, fromHeight); ;) {
     const step = await nextBlocks(bitcoin, locator);
     if (step.blocks.length === 0 && step.undoneAbove === undefined) return undefined;
     const named = step.blocks

@@ -44,7 +44,7 @@ it("a backup without the old blocks and their seals is completed by them", async
   while (leader.node.chain.head.number < 4n) await pay(leader, WALLET, "1");
   const request = JSON.stringify({ heights: [], first: 1, last: 3, maxBytes: 1 << 20 });
   const frames: Buffer[] = [];
-  for (let rest = await buffer(writeSealedBlocks(group.dirOf("a"), leader, request)); rest.length > 0; ) {
+  for (let rest = await buffer(writeSealedBlocks(group.dirOf("a"), leader, request)); rest.length > 0;) {
     frames.push(rest.subarray(4, 4 + rest.readUInt32BE()));
     rest = rest.subarray(4 + rest.readUInt32BE());
   }

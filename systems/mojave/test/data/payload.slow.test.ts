@@ -1,6 +1,6 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { concat, encodeRlp, keccak256, toInteger, toWord } from "@coracle/evm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BlockData, decodePayload, MAX_PAYLOAD_BYTES, PayloadWriter } from "../../src/data/payload.ts";
 import { ruleChangeData } from "../../src/leader/epoch.ts";

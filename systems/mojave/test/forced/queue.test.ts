@@ -1,5 +1,5 @@
 import { EMPTY } from "@coracle/evm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { Draft } from "../../src/bridge/ledger/draft.ts";
 import { forcedIn, forcedScript, whyIgnored } from "../../src/forced/envelope.ts";

@@ -1,6 +1,6 @@
 import { addressOfKey } from "@coracle/evm";
 import { Script } from "@scure/btc-signer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { commitmentIn, commitmentScript } from "../../src/settlement/commitment.ts";
 import { batchAt } from "../support/batches.ts";

@@ -29,7 +29,7 @@ export const fakeProofs: LeaderTask = {
   name: "proofs",
   isVital: false,
   async run({ signal, records, record, nextChange }) {
-    for (let next = lastProven(records) + 1n; !signal.aborted; )
+    for (let next = lastProven(records) + 1n; !signal.aborted;)
       if (records.get(recordNames.batch(next))) await record([[recordNames.proof(next++), Buffer.from("proof")]]);
       else await nextChange(1_000);
   },

@@ -78,7 +78,7 @@ class PagedBucket implements Bucket {
     /** Pages that still have to be read, the next one last. */
     const pendingPages = [this.#root];
     const order = new KeyOrderCheck();
-    for (let pagesRead = 0; pendingPages.length > 0; ) {
+    for (let pagesRead = 0; pendingPages.length > 0;) {
       const page = pageAt(this.#file, pendingPages.pop()!);
       pagesRead += page.pages;
       if (page.kind === kinds.branch)

@@ -37,7 +37,7 @@ export class StaleLeases {
   async #expireAll(): Promise<void> {
     // A member that replays its log has yet to see that they ended, and that their ids were used again.
     await this.#proposer.barrier();
-    for (let left = Number.POSITIVE_INFINITY; this.#store.staleLeases.size < left; ) {
+    for (let left = Number.POSITIVE_INFINITY; this.#store.staleLeases.size < left;) {
       left = this.#store.staleLeases.size;
       const leases = this.#nextBatch();
       if (leases.length > 0) await this.#proposer.propose("leaseExpire", { leases });

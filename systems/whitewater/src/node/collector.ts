@@ -27,14 +27,10 @@ export const processCollector: Collector = {
   },
 };
 
-interface Ffi {
-  dlopen(path: string, signatures: object): Disposable & { functions: { malloc_trim(padBytes: bigint): number } };
-}
-
-/** Needs glibc, and `node:ffi` of Node.js 26. */
+/** Needs glibc. */
 function trimAllocator(): boolean {
   try {
-    const ffi = process.getBuiltinModule("node:ffi") as Ffi;
+    const ffi = process.getBuiltinModule("node:ffi");
     using libc = ffi.dlopen("libc.so.6", { malloc_trim: { arguments: ["u64"], return: "i32" } });
     libc.functions.malloc_trim(0n);
     return true;

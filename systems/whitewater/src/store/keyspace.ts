@@ -59,7 +59,7 @@ export class Keyspace implements Footprint {
   *scan(key: string, rangeEnd: string, revision: number): Generator<RangeChunk, void, void> {
     // In etcd, the range end "\0" means all keys from `key` on.
     const end = rangeEnd === "\0" ? undefined : rangeEnd;
-    for (let from: string | undefined = key; from !== undefined; ) {
+    for (let from: string | undefined = key; from !== undefined;) {
       const found: KeyVersion[] = [];
       let scanned = 0;
       let next: string | undefined;

@@ -2,7 +2,7 @@
  * Compares the checker of permissions with a model that knows no ranges: it checks for each key whether some permission
  * covers it.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { PermissionChecker } from "../../src/accounts/access.ts";
 import { Accounts } from "../../src/accounts/accounts.ts";

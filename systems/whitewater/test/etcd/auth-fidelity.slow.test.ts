@@ -1,6 +1,6 @@
 /** Users with different rights send the same requests to a real etcd and to us. Answers and codes must be the same. */
 import { program } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { etcdctl, runEtcdctl } from "./etcdctl.ts";
 import { startEtcd } from "./real-etcd.ts";

@@ -3,7 +3,7 @@
  * those that tell which server answered.
  */
 import { program } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";

@@ -40,7 +40,7 @@ export function goaway(received: Buffer): number {
 /** Counts the bytes of content in DATA frames. */
 export function dataBytes(received: Buffer): number {
   let bytes = 0;
-  for (let at = 0; at + 9 <= received.length; ) {
+  for (let at = 0; at + 9 <= received.length;) {
     const length = received.readUIntBE(at, 3);
     if (received[at + 3] === 0) bytes += Math.min(length, received.length - at - 9);
     at += 9 + length;

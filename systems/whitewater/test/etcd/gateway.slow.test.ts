@@ -2,7 +2,7 @@
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { program } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { gatewayPaths } from "../../src/etcd/gateway/paths.ts";
 import { startEtcd } from "./real-etcd.ts";

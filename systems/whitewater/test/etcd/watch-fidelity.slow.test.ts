@@ -1,6 +1,6 @@
 /** Sends the same watches and changes to a real etcd and to us. Each watch must be told the same, in the same order. */
 import { program, until } from "@coracle/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startEtcd } from "./real-etcd.ts";
 import { type Outcome, RawClient, type RunningServer, startServer } from "./testing.ts";

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { loadSync, type MessageTypeDefinition } from "@grpc/proto-loader";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import * as auth from "../../src/proto/auth.ts";
 import * as cluster from "../../src/proto/cluster.ts";

@@ -1,5 +1,5 @@
 /** Long lists of keys have an encoder of their own. It must write what the general one does. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { rangeResponse } from "../../src/proto/kv.ts";
 import { encodeRows } from "../../src/proto/rows.ts";

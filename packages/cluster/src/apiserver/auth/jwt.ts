@@ -1,5 +1,5 @@
 /** Signed tokens (RFC 7519). The algorithm is always ES256, so a token's header can't select another one. */
-import { createHash, type JsonWebKey, type KeyObject, sign, verify } from "node:crypto";
+import { createHash, type KeyObject, sign, verify, type webcrypto } from "node:crypto";
 
 const MAX_TOKEN_BYTES = 8 * 1024;
 
@@ -12,17 +12,17 @@ export function keyId(publicKey: KeyObject): string {
 }
 
 /** A public key in JSON (RFC 7517). */
-export interface PublicJwk extends JsonWebKey {
+export interface PublicJwk extends webcrypto.JsonWebKey {
   readonly use: "sig";
   readonly kid: string;
   readonly alg: "ES256";
 }
 
 export const publicJwk = (key: KeyObject): PublicJwk => ({
+  ...key.export({ format: "jwk" }),
   use: "sig",
   kid: keyId(key),
   alg: "ES256",
-  ...key.export({ format: "jwk" }),
 });
 
 export function signJwt(claims: object, key: KeyObject, kid: string): string {

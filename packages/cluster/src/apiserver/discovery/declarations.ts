@@ -3,7 +3,7 @@
  *
  * It takes two packages. `kubernetes-models` has descriptions, enumerations and required fields. Only
  * `@kubernetes/client-node` tells `int32` from `int64`, which the errors of field validation name. Both are read as
- * text and never run, so their `engines` don't matter. Neither says how lists merge, so `machinery/kinds` does.
+ * text and never run. Neither says how lists merge, so `machinery/kinds` does.
  * Kubernetes' own `swagger.json` was rejected: no maintained package has it, and nobody would review a copy.
  */
 import { readFileSync } from "node:fs";

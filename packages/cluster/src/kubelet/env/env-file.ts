@@ -66,7 +66,7 @@ const BLANK_OR_COMMENT = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;
  */
 export function valueIn(text: string, key: string): string | undefined {
   let line = 1;
-  for (let rest = text.replaceAll("\r\n", "\n"); rest !== ""; ) {
+  for (let rest = text.replaceAll("\r\n", "\n"); rest !== "";) {
     const match = BLANK_OR_COMMENT.exec(rest) ?? DECLARATION.exec(rest.trimStart());
     if (!match) throw configError(`invalid environment variable format at line ${line}: NAME='value' is expected`);
     const [matched, name, value = "", afterQuote = ""] = match;

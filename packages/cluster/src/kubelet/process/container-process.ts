@@ -47,8 +47,7 @@ export interface SpawnOptions {
 }
 
 export type StartResult =
-  | { readonly ok: true; readonly process: ContainerProcess }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly process: ContainerProcess } | { readonly ok: false; readonly message: string };
 
 /** Starts the shim, a script around the program (../isolation/shim.ts), and waits for its `ok` on descriptor 3. */
 export async function spawnContainer(launch: Launch, options: SpawnOptions): Promise<StartResult> {

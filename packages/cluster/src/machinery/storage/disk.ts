@@ -165,7 +165,7 @@ export class DiskJournal implements Journal {
       begin: (version) => storage.startAt(version),
       object: (resource, object) => storage.load(resource, object),
     });
-    for (let index = this.#wal.firstIndex; index <= this.#wal.lastIndex; ) {
+    for (let index = this.#wal.firstIndex; index <= this.#wal.lastIndex;) {
       const records = await this.#wal.read(index, READ_BYTES);
       for (const bytes of records) this.#replay(storage, bytes);
       index += records.length;

@@ -147,6 +147,6 @@ function checkedPrototype(handle: unknown, methods: readonly string[]): object {
     return prototype;
   throw new NetworkError(
     "UnsupportedRuntime",
-    `Node.js ${process.version} does not have the socket handles that the pod network hooks into; run the cluster with Node.js 20 to 26`,
+    `Node.js ${process.version} does not have the socket handles that the pod network hooks into; run the cluster with Node.js 26`,
   );
 }

@@ -19,7 +19,7 @@ function pipeOneWay(from: Socket, to: Socket): void {
 }
 
 /**
- * Closes a socket with RST. If its writing half has already ended, it is closed normally: Node.js 20 fails to reset a
+ * Closes a socket with RST. If its writing half has already ended, it is closed normally: Node.js fails to reset a
  * socket while its FIN is being sent, and leaves the handle open. After closing, the kernel answers any further data
  * with RST anyway. A TLS socket can't be reset at all.
  */

@@ -77,7 +77,7 @@ export async function openWorld({ nodes = ["node-1"], dir, ...settings }: WorldO
 
   async function advance(ms: number): Promise<void> {
     await settle();
-    for (let left: number | undefined = ms; left !== undefined; ) {
+    for (let left: number | undefined = ms; left !== undefined;) {
       left = clock.step(left);
       await settle();
     }

@@ -121,7 +121,7 @@ export function planCompactions(round: Round, now: () => number): RoundPlan<In, 
       if (operations.includes("Defragment") && random.chance(DEFRAGMENT_SHARE))
         yield { op: "Defragment", set, request: "defragment", expected: ["OK"] };
       const endsAt = now() + random.pick(PAUSES_MS);
-      for (let answers = 0; answers < ANSWERS_IN_A_ROW || now() < endsAt; )
+      for (let answers = 0; answers < ANSWERS_IN_A_ROW || now() < endsAt;)
         answers = (yield* check(set, last)) ? answers + 1 : 0;
     }
   }

@@ -74,7 +74,7 @@ export function planWatches({ random, operations, value }: Round): RoundPlan<In,
   }
   function* finish(): Script<In, Out> {
     const until = yield* mark();
-    for (let from = first; from !== undefined && from <= until; ) from = yield* watch(from, { until });
+    for (let from = first; from !== undefined && from <= until;) from = yield* watch(from, { until });
   }
   return { clients: [writer(), writer(), ...WATCHERS.map(watcher), edgeWatcher()], finish: finish() };
 }
@@ -103,7 +103,7 @@ export function planLongWatches({ random, operations, value }: Round): RoundPlan
   function* watcher(at: number): Script<In, Out> {
     while (newest === 0) yield* write();
     const scope = at >= NAMES.length && { prefix: random.pick(NAMES) };
-    for (let from = newest; ; ) {
+    for (let from = newest; ;) {
       const op = operations.includes("progress") && random.chance(PROGRESS_SHARE / 2) ? "progress" : "watch";
       const outcome = yield { op, from, at, ...scope };
       if (outcome.kind === "done") from = Math.max(from, ...outcome.output.events.map(([revision]) => revision + 1));

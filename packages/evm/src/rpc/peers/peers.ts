@@ -82,7 +82,7 @@ export class Peers {
   /** Opens the port, and sends `hello` to all peers. Rejects if the port is in use. */
   async join(hello: Message): Promise<void> {
     this.#listener = await servePeerPort(this.#options, (params, from) => this.#answer(params, from));
-    for (const end = performance.now() + JOIN_TIMEOUT_MS; !this.#hasJoined && performance.now() < end; ) {
+    for (const end = performance.now() + JOIN_TIMEOUT_MS; !this.#hasJoined && performance.now() < end;) {
       for (const address of (await this.#lookUp()) ?? []) this.#add(address);
       await Promise.all(this.#inState("up", "down").map((address) => this.#call(address, hello)));
       if (!this.#hasJoined) await pause(JOIN_RETRY_MS);

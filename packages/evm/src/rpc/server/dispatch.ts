@@ -77,7 +77,7 @@ export function createDispatch<C>(
     const answers: string[] = [];
     let size = 0;
     let hasRoom = true;
-    for (let i = 0; i < batch.length; ) {
+    for (let i = 0; i < batch.length;) {
       // Yield to clients that have sent requests in the meantime.
       if (i > 0) await turn();
       if (isGone()) return undefined;

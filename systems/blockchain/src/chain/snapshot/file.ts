@@ -144,7 +144,7 @@ export async function openSnapshot(path: string): Promise<SnapshotFile> {
 async function* readCoins(path: string, file: FileHandle, coinCount: number): AsyncGenerator<readonly CoinItem[]> {
   let left = coinCount;
   let position = HEAD_BYTES;
-  for (let rest: Buffer = Buffer.alloc(0), isEnd = false; !isEnd; ) {
+  for (let rest: Buffer = Buffer.alloc(0), isEnd = false; !isEnd;) {
     // A new buffer each time, since the coins are views of it.
     const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES, position);
     position += bytesRead;

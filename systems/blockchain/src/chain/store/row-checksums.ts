@@ -80,7 +80,7 @@ export async function addChecksums(level: Level): Promise<void> {
 
 /** Holds no iterator between two batches, since it would keep replaced tables on the disk. */
 async function* rowsAfter(level: Level, after: Buffer, count: number): AsyncGenerator<[Buffer, Buffer][]> {
-  for (let last = after; ; ) {
+  for (let last = after; ;) {
     const iterator = level.iterator({ gt: last, highWaterMarkBytes: MAX_READ_BYTES });
     const rows = await iterator.nextv(count).finally(() => iterator.close());
     if (rows.length === 0) return;

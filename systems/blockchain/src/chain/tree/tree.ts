@@ -278,7 +278,7 @@ export class HeaderTree {
 
   /** Marks a stored block, and the stored descendants that waited for it, as having all ancestors stored. */
   #link(first: Entry): void {
-    for (const queue = [first]; queue.length > 0; ) {
+    for (const queue = [first]; queue.length > 0;) {
       const entry = queue.pop() as Entry;
       entry.chainTransactionCount = (entry.parent?.chainTransactionCount ?? 0) + entry.transactionCount;
       entry.arrival = ++this.#lastArrival;

@@ -160,7 +160,7 @@ class Decoder {
     // The script's last number is the threshold in `multi_a`, and the number of keys in `multi`.
     const lastNumber = this.#consumeNumber();
     const keys: KeyExpression[] = [];
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       if (isTapscript) {
         isLast = this.#consume(op.OP_CHECKSIG);
         if (!isLast && !this.#consume(op.OP_CHECKSIGADD)) throw new NotMiniscriptError();

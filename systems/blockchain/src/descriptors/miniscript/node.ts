@@ -86,7 +86,7 @@ export function miniscriptText(node: Miniscript, form: TextForm): string | undef
 /** The wrappers around an expression, as letters. `t:X` is `and_v(X,1)`, `l:X` is `or_i(0,X)`, and `u:X` is `or_i(X,0)`. */
 function wrappersOf(node: Miniscript): readonly [wrappers: string, inner: Miniscript] {
   let letters = "";
-  for (let inner = node; ; ) {
+  for (let inner = node; ;) {
     const [x, y] = inner.subs;
     const { fragment } = inner;
     let next: readonly [string, Miniscript | undefined] | undefined;

@@ -63,7 +63,7 @@ function simdScanner(kernel: Program): Scanner {
       isHit = createProbe(header, target);
     },
     scan: (start, count) => {
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         const step = kernel.run(start + done, count - done);
         if (step < 0) return undefined;
         done += step;

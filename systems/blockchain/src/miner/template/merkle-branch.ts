@@ -8,7 +8,7 @@ import { ITEMS_PER_STEP, type Steps } from "../../time-slices.ts";
 export function* merkleBranch(others: readonly Buffer[]): Steps<readonly Buffer[]> {
   const branch: Buffer[] = [];
   // The first node of each level is unknown and left out, so each list begins with that node's sibling.
-  for (let level = others; level.length > 0; ) {
+  for (let level = others; level.length > 0;) {
     branch.push(level[0] as Buffer);
     const above: Buffer[] = [];
     for (let i = 1; i < level.length; i += 2) {

@@ -26,7 +26,7 @@ function work({ id, header, target, cpuShare }: Job): void {
     hashes = 0;
     reportedAtMs = performance.now();
   };
-  for (let start = 0; start < ALL_NONCES && isCurrent(id); ) {
+  for (let start = 0; start < ALL_NONCES && isCurrent(id);) {
     const count = Math.min(sliceSize, ALL_NONCES - start);
     const startedAtMs = performance.now();
     const nonce = scanner.scan(start, count);

@@ -16,8 +16,7 @@ export interface HeaderSyncTiming {
 export const HEADER_SYNC_TIMING: HeaderSyncTiming = { answerMs: 20_000, refreshMs: 30_000 };
 
 export type HeaderSyncStep =
-  | { readonly kind: "ask"; readonly peer: number }
-  | { readonly kind: "too-slow"; readonly peer: number };
+  { readonly kind: "ask"; readonly peer: number } | { readonly kind: "too-slow"; readonly peer: number };
 
 export class HeaderSync {
   readonly #timing: HeaderSyncTiming;

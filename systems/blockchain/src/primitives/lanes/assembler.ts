@@ -19,7 +19,7 @@ function unsignedLeb128(value: number): number[] {
 
 function signedLeb128(value: number): number[] {
   const bytes: number[] = [];
-  for (let rest = value | 0; ; ) {
+  for (let rest = value | 0; ;) {
     const low = rest & 0x7f;
     rest >>= 7;
     const isLast = (rest === 0 && !(low & 0x40)) || (rest === -1 && low & 0x40);

@@ -46,7 +46,7 @@ function disassemble(script: Buffer, dataText: (data: Buffer) => string): string
   const cursor = () => new ScriptCursor(script);
   if (script.length <= PIECE_BYTES) return disassemblePiece(cursor(), dataText).join(" ");
   return new LazyText(function* () {
-    for (let [at, count] = [cursor(), 0]; !at.atEnd; ) {
+    for (let [at, count] = [cursor(), 0]; !at.atEnd;) {
       const words = disassemblePiece(at, dataText);
       yield (count > 0 ? " " : "") + words.join(" ");
       count += words.length;
@@ -59,7 +59,7 @@ function disassemble(script: Buffer, dataText: (data: Buffer) => string): string
 /** The operations that begin in the next piece of the script. */
 function disassemblePiece(cursor: ScriptCursor, dataText: (data: Buffer) => string): string[] {
   const words: string[] = [];
-  for (const end = cursor.offset + PIECE_BYTES; !cursor.atEnd && cursor.offset < end; ) {
+  for (const end = cursor.offset + PIECE_BYTES; !cursor.atEnd && cursor.offset < end;) {
     if (cursor.next()) words.push(operationText(cursor.code, cursor.data, dataText));
     else {
       words.push("[error]");

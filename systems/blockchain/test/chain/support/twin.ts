@@ -26,7 +26,7 @@ export class Twin {
 
   add(block: Block): void {
     this.blocks.set(keyOf(block), block);
-    for (let found = true; found; ) {
+    for (let found = true; found;) {
       found = false;
       for (const [key, { header }] of this.blocks) {
         if (this.#complete.includes(key) || !this.#complete.includes(hashKey(header.previous))) continue;

@@ -104,7 +104,7 @@ function* blocksOf(rows: Iterable<Row>): Generator<Buffer> {
 
 function* rowsIn(blocks: readonly ReadBlock[]): Generator<Row, undefined> {
   for (const read of blocks)
-    for (const reader = new ByteReader(read()); !reader.atEnd; ) yield { key: reader.sized(), stored: reader.sized() };
+    for (const reader = new ByteReader(read()); !reader.atEnd;) yield { key: reader.sized(), stored: reader.sized() };
 }
 
 /** Merges in pairs, so that a row takes part in as few comparisons as with a heap. */

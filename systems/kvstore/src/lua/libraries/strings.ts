@@ -34,7 +34,7 @@ function search(args: Arguments, isFind: boolean): readonly Value[] {
 
 /** All matches from left to right. After an empty match, the search continues one character later. */
 function* matches(args: Arguments, text: string, pattern: string): Generator<Match> {
-  for (let at = 0; at <= text.length; ) {
+  for (let at = 0; at <= text.length;) {
     const match = find(args.machine, text, pattern, at);
     if (!match) return;
     yield match;

@@ -39,7 +39,7 @@ export async function* readDump(path: string): AsyncGenerator<Buffer> {
     if (bytesRead < length) throw damaged();
     return buffer;
   };
-  for (let checksum = 0; ; ) {
+  for (let checksum = 0; ;) {
     const header = await read(HEADER_BYTES);
     const bytes = await read(header.readUInt32LE(CHECKSUM_BYTES));
     checksum = crc32(Buffer.concat([header.subarray(CHECKSUM_BYTES), bytes]), checksum);

@@ -44,7 +44,7 @@ export class CopyRequests {
 
   async #ask(request: CopyRequest): Promise<void> {
     await this.#store.first.note(this.#copy, this.#note, JSON.stringify(request));
-    for (let seenAt = performance.now(); await pause(POLL_MS, this.#signal); ) {
+    for (let seenAt = performance.now(); await pause(POLL_MS, this.#signal);) {
       const statuses = await this.#store.statuses();
       const records = statuses.map(({ record }) => record);
       if (records[0]?.phase === "finished") throw new ImportError("finished", "The store has taken over meanwhile.");

@@ -187,7 +187,7 @@ function packEntries(entries: readonly Entry[]): Buffer {
 
 export function unpackEntries(from: number, packed: Uint8Array): readonly Entry[] {
   const entries: Entry[] = [];
-  for (const reader = new ByteReader(packed); !reader.atEnd; )
+  for (const reader = new ByteReader(packed); !reader.atEnd;)
     entries.push({ epoch: reader.varint(), index: from + entries.length, command: reader.sized() });
   return entries;
 }

@@ -53,7 +53,7 @@ function hello(session: Session, args: Args): Reply {
   if (version === undefined) return new ReplyError("ERR Protocol version is not an integer or out of range");
   if (version !== 2n && version !== 3n) return new ReplyError("NOPROTO unsupported protocol version");
   let [login, name]: [Args | undefined, Buffer | undefined] = [undefined, undefined];
-  for (let i = 1; i < args.length; ) {
+  for (let i = 1; i < args.length;) {
     const option = keyword(args[i]);
     if (option === "AUTH" && i + 2 < args.length) {
       login = args.slice(i + 1, i + 3);

@@ -82,7 +82,7 @@ function backtrack(
     if (currentMatch) matches.push(currentMatch);
     currentMatch = undefined;
   };
-  for (let [i, j] = [a.length, b.length]; i > 0 && j > 0; ) {
+  for (let [i, j] = [a.length, b.length]; i > 0 && j > 0;) {
     if (a[i - 1] !== b[j - 1]) {
       close();
       if ((lengths[(i - 1) * width + j] as number) > (lengths[i * width + j - 1] as number)) i--;

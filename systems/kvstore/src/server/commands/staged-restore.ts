@@ -152,7 +152,7 @@ const planRows =
 function runCommands(session: Session, [, id, number, ...words]: Args): Reply | Promise<Reply> {
   const operations: Buffer[] = [];
   let database = 0;
-  for (let i = 0; i < words.length; ) {
+  for (let i = 0; i < words.length;) {
     const count = Number(parseInteger(at(words, i)) ?? 0n);
     const [name, ...args] = words.slice(i + 1, i + 1 + count);
     const command = findRestoreCommand(session, String(name));

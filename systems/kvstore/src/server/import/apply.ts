@@ -72,7 +72,7 @@ class BatchPlan {
   async runInTurns(): Promise<CommandResult> {
     if (this.#operations.length === 0) return asCommandResult(OK);
     const { longScript } = this.#importer.session.server;
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       hasMore = await this.#runTurn().catch((error: unknown) => Promise.reject(this.#named(error)));
       await nextTurn();
       longScript.throwIfKilled();
@@ -91,7 +91,7 @@ class BatchPlan {
   }
 
   async #runTurn(): Promise<boolean> {
-    for (const turn = Turn.byClock(); !turn.isOver(); ) {
+    for (const turn = Turn.byClock(); !turn.isOver();) {
       const command = this.#next();
       if (!command) return false;
       this.#add(await runPropagated(this.#importer, command, this.#context));

@@ -72,7 +72,7 @@ function writeText(target: Buffer, text: string, offset: number): number {
 /** The words are views of `packed`. Throws `corrupt`, or `too-large` for more words than a request may have. */
 export function* unpackCommands(packed: Buffer): Generator<UnpackedCommand> {
   let words = 0;
-  for (const reader = new ByteReader(packed); !reader.atEnd; ) {
+  for (const reader = new ByteReader(packed); !reader.atEnd;) {
     const database = reader.varint();
     const count = reader.varint();
     words += count;

@@ -104,7 +104,7 @@ export class CommandStats {
     const eachMs = kind === "read" ? ms / replies.length : ms;
     const isSlow = this.#config.slowerThanMicros >= 0 && eachMs * 1000 >= this.#config.slowerThanMicros;
     const isSpike = this.#config.spikeMs > 0 && eachMs >= this.#config.spikeMs;
-    for (let i = 0; i < replies.length; ) {
+    for (let i = 0; i < replies.length;) {
       const call = calls[i] as Call;
       const first = i;
       let failed = 0;

@@ -138,7 +138,7 @@ export class MixedPipeline {
   #planSteps(planner: StepPlanner): boolean {
     // The keyspace events of a later command must not overtake a script's messages.
     const endsAtMessage = this.#session.server.events.isOn && !this.#steps.every(runsScript);
-    for (this.takenSteps = 0; this.#tryStep(planner, this.takenSteps); ) {
+    for (this.takenSteps = 0; this.#tryStep(planner, this.takenSteps);) {
       const hasMessages = Boolean(this.#outcomes[this.takenSteps]?.afterCommit?.length);
       if (++this.takenSteps === this.#writes.length || this.#replyBytes > MAX_REPLY_BYTES) return true;
       if ((hasMessages && endsAtMessage) || !planner.nextStep()) return true;

@@ -107,7 +107,7 @@ export class Drain {
   async #moveWaiting(): Promise<void> {
     this.#isMoving = true;
     const slowFrom = performance.now() + SLOW_MOVE_MS;
-    for (let count = MIN_MOVES; this.#waiting.length > 0; ) {
+    for (let count = MIN_MOVES; this.#waiting.length > 0;) {
       const startedAt = performance.now();
       for (const connection of this.#waiting.splice(0, count)) this.#move(connection);
       await this.#tunnel.roundTrip();

@@ -142,7 +142,7 @@ export class Tunnel {
 
   /** Throws `protocol` for malformed frames. */
   receive(frames: Buffer): void {
-    for (let at = 0; at < frames.length; ) {
+    for (let at = 0; at < frames.length;) {
       const start = at + HEADER_BYTES;
       const frame = FRAMES[frames[at] as number];
       const end = start > frames.length ? start : start + frames.readUInt32BE(at + 5);

@@ -190,7 +190,7 @@ export class SettingsSync {
 
   async #push(copy: SettingsCopy, items: readonly Item[]) {
     const winners: Version[] = [];
-    for (let rest = items; rest.length > 0; ) {
+    for (let rest = items; rest.length > 0;) {
       const batch = firstBatch(rest);
       const held = await copy.merge(batch);
       if (batch.some((item, i) => replaces(item, held[i]))) return "behind";
@@ -228,7 +228,7 @@ export class SettingsSync {
   }
 
   async #fetch(copy: SettingsCopy, names: readonly SettingName[]): Promise<void> {
-    for (let done = 0; done < names.length; ) {
+    for (let done = 0; done < names.length;) {
       const items = await copy.read(names.slice(done, done + MAX_BATCH_ITEMS));
       await this.#ports.own.merge(items);
       done += Math.max(1, items.length);

@@ -120,7 +120,7 @@ export function replayNotifications(notifications: readonly Uint8Array[], listen
   let operation: CurrentOperation | undefined;
   let database: number | undefined;
   for (const chunk of notifications) {
-    for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
+    for (const reader = new ByteReader(chunk); !reader.atEnd;) {
       const kind = reader.byte();
       const first = reader.sized();
       const length = reader.varint();

@@ -60,7 +60,7 @@ export type Options = Readonly<Record<string, readonly [words: number, take: (..
 
 /** Throws a syntax error for an unknown option, or for one whose arguments are missing. */
 export function readOptions(words: Args, options: Options): void {
-  for (let i = 0; i < words.length; ) {
+  for (let i = 0; i < words.length;) {
     const [length, take] = options[keyword(words[i])] ?? [Number.POSITIVE_INFINITY, () => {}];
     if (i + length >= words.length) throw refusal(SYNTAX_ERROR);
     take(...words.slice(i + 1, i + 1 + length));

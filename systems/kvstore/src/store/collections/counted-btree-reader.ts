@@ -87,7 +87,7 @@ export class CountedBTreeReader {
    * anything. The items are copied from each leaf, so that later in-place changes do not affect them.
    */
   *from(index: number, isReverse = false, limit = Number.POSITIVE_INFINITY): Generator<Buffer> {
-    for (let next = index, left = limit; left > 0 && next >= 0 && next < this.itemCount; ) {
+    for (let next = index, left = limit; left > 0 && next >= 0 && next < this.itemCount;) {
       const { leaf, first } = this.#leafAt(next);
       const max = isReverse ? Math.min(left, next - first + 1) : left;
       const run = new Views(copyItems(leaf, next - first - (isReverse ? max - 1 : 0), max));
@@ -103,7 +103,7 @@ export class CountedBTreeReader {
   /** Searches each leaf where it is, since making its items would take ten times as long. */
   *search(item: Buffer, isReverse: boolean, limit = Number.POSITIVE_INFINITY): Generator<number> {
     const { size } = this;
-    for (let searched = 0; searched < Math.min(limit, size); ) {
+    for (let searched = 0; searched < Math.min(limit, size);) {
       const { leaf, first } = this.#leafAt(isReverse ? size - 1 - searched : searched);
       const run = viewOf(leaf);
       const end = first + countItems(run);
@@ -216,7 +216,7 @@ export class InnerNode {
     const bytes = this.#bytes;
     const separatorsAt = this.#separatorOffset(0);
     let low = 0;
-    for (let high = this.size - 1; low < high; ) {
+    for (let high = this.size - 1; low < high;) {
       const middle = (low + high) >>> 1;
       // A child's entry ends with the end of its separator, which is where the next child's begins.
       const endAt = this.#childTableOffset + middle * CHILD_BYTES + ID_BYTES;

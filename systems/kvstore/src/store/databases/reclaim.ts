@@ -70,7 +70,7 @@ function dropKeys(
 ): DatabaseDirectory["dropFrom"] {
   if (dropFrom === undefined) return undefined;
   let start: Buffer = Buffer.from(dropFrom, "hex");
-  for (let left = limit; left > 0; ) {
+  for (let left = limit; left > 0;) {
     const [first] = parts.range({ start, end: AFTER_ALL_KEYS, limit: 1, keysOnly: true });
     if (!first) return undefined;
     const physicalDb = physicalDbOf(first.key) as number;

@@ -134,7 +134,7 @@ export const timeOfEntry = (entry: Uint8Array): number | undefined =>
 
 /** Whether the code of one of the entry's operations passes the test. Far cheaper than decoding the entry. */
 export function hasOperation(entry: Uint8Array, test: (code: number) => boolean): boolean {
-  for (let at = HEADER_BYTES; at < entry.length; ) {
+  for (let at = HEADER_BYTES; at < entry.length;) {
     const code = entry[at] as number;
     if (code !== IN_DATABASE && test(code)) return true;
     let left = varintAt(entry, at + 1);

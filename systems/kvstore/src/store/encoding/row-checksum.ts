@@ -14,7 +14,7 @@ export const CHECKSUM_BYTES = 4;
 
 /** Up to this many bytes, JavaScript is faster than a call into native code. */
 const SHORT_BYTES = 200;
-/** From here on, the processor's vector instructions make up for a slower call. Node 20's zlib does not use them. */
+/** From here on, the processor's vector instructions make up for a slower call. Node's zlib is slower. */
 const LONG_BYTES = 2048;
 /**
  * For the polynomial 0xedb88320, as in zlib's crc32. Entry `256 * n + byte` is for a byte that n others follow, so four

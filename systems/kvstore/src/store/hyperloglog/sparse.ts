@@ -150,7 +150,7 @@ export function withRegister(sparse: Buffer, { index, value }: Register): Buffer
   const encoder = new Encoder(start.at);
   let { at, first } = start;
   // Go on to the end of the next register's run, which the raised one may join or leave.
-  for (let old = 0; at < sparse.length && (first <= index + 1 || valueAt(sparse, at) === old); ) {
+  for (let old = 0; at < sparse.length && (first <= index + 1 || valueAt(sparse, at) === old);) {
     old = valueAt(sparse, at);
     const end = first + lengthAt(sparse, at);
     if (first <= index && index < end) {

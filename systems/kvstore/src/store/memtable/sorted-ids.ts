@@ -38,7 +38,7 @@ export class SortedIds {
   /** The ids from `first` on, or from the start, in ascending order. Do not add any before the walk ends. */
   *upwards(first = ""): Generator<string> {
     // Another walk may partition runs meanwhile, so the next one is found by its bound.
-    for (let next: string | undefined = first; next !== undefined; ) {
+    for (let next: string | undefined = first; next !== undefined;) {
       const from: string = next;
       const index = this.#sortRun((low) => low <= from);
       const { ids } = this.#runs[index] as Run;
@@ -92,7 +92,7 @@ function partition({ low, ids }: Run): Run[] {
 /** Binary search: how many items pass a test that only the first ones pass. */
 export function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
   let low = 0;
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >> 1;
     if (test(items[middle] as T)) low = middle + 1;
     else high = middle;

@@ -53,7 +53,7 @@ export class PieceWriter {
   }
 
   readonly write = (bytes: Buffer): void => {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const copied = bytes.copy(this.#piece, this.#end, at);
       at += copied;
       this.#end += copied;
@@ -96,7 +96,7 @@ export class PieceReader {
 
   /** Yields the payloads that the chunk completes. Each is valid until the next. */
   *read(chunk: Uint8Array): Generator<Buffer> {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#awaited === "nothing") throw badSnapshot("it goes on after its end");
       const part = chunk.subarray(at, at + this.#neededBytes - this.#end);
       this.#piece.set(part, this.#end);

@@ -46,7 +46,7 @@ export async function receivePages(folder: string, chunks: AsyncIterable<Uint8Ar
 }
 
 async function writeAt(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
-  for (let at = 0; at < bytes.length; )
+  for (let at = 0; at < bytes.length;)
     at += (await file.write(bytes, at, bytes.length - at, position + at)).bytesWritten;
 }
 

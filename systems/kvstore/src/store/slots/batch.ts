@@ -45,7 +45,7 @@ const NEW_KEY_WEIGHT = 0.5;
 const BATCH_BYTES = 512 * 1024;
 
 export function* itemsIn(batch: Uint8Array): Generator<Item> {
-  for (const reader = new ByteReader(batch); !reader.atEnd; )
+  for (const reader = new ByteReader(batch); !reader.atEnd;)
     yield { kind: reader.byte(), key: reader.sized(), value: reader.sized() };
 }
 

@@ -30,7 +30,7 @@ const VALUE_ARGUMENTS: Readonly<Record<string, number>> = { GET: 0, SET: 1, INCR
 function fieldsOf(words: Args): Field[] {
   const fields: Field[] = [];
   let overflow = "WRAP";
-  for (let i = 0; i < words.length; ) {
+  for (let i = 0; i < words.length;) {
     const name = keyword(words[i]);
     if (name === "OVERFLOW" && i + 1 < words.length) {
       overflow = keyword(words[i + 1]);

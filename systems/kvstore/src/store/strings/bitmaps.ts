@@ -16,7 +16,7 @@ export const bitIn = (parts: ReadablePartsTable, stored: Buffer | undefined, off
 export function countOnes(parts: ReadablePartsTable, stored: Buffer, from: number, to: number): number {
   if (from >= to) return 0;
   let ones = 0;
-  for (let at = from >> 3; 8 * at < to; ) {
+  for (let at = from >> 3; 8 * at < to;) {
     const span = spanAt(parts, stored, at, (to + 7) >> 3);
     ones += onesInSpan(span);
     at += span.end - span.start;

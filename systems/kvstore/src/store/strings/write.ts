@@ -181,7 +181,7 @@ function grow(pieces: CollectionParts, oldLength: number, length: number): void 
 }
 
 function patchPieces(pieces: CollectionParts, [offset, bytes]: Patch): void {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const index = Math.floor((offset + done) / PIECE_BYTES);
     const skipped = (offset + done) % PIECE_BYTES;
     const length = Math.min(bytes.length - done, PIECE_BYTES - skipped);

@@ -242,7 +242,7 @@ export class LmdbWriter {
       this.#thread = undefined;
       this.#completeWrite(writerFailure(why));
     };
-    worker.on("error", (error) => lost(error.message));
+    worker.on("error", (error: Error) => lost(error.message));
     const ended = new Promise<void>((resolve) => {
       worker.once("exit", () => {
         lost("its thread ended");

@@ -89,7 +89,7 @@ export class World {
     this.wanted = wanted;
     while (this.shards.length < wanted) this.empty(this.shards.length);
     this.runRough(roughMs);
-    for (const deadline = this.scheduler.now + 300_000; !this.#isBalanced(); ) {
+    for (const deadline = this.scheduler.now + 300_000; !this.#isBalanced();) {
       assert(this.scheduler.now < deadline, `the slots were not spread over ${wanted} shards in the end`);
       this.scheduler.runUntil(this.scheduler.now + 200);
     }

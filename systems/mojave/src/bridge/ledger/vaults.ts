@@ -35,8 +35,7 @@ export interface SpendInfo extends Pick<Vault, "script" | "quorum"> {
 
 /** Where an unswept coin is: at a vault's address in this block, or at an account's address of the n-th vault. */
 export type CoinSource =
-  | { readonly height: number }
-  | { readonly vault: number; readonly account: string; readonly satoshis: string };
+  { readonly height: number } | { readonly vault: number; readonly account: string; readonly satoshis: string };
 
 /** All that signers are told of a transaction. They plan it themselves. */
 export interface SigningProposal {

@@ -72,7 +72,7 @@ async function* leaders(
       continue;
     }
     yield { leader: holder, revision: header.revision };
-    for (let from = header.revision + 1; ; ) {
+    for (let from = header.revision + 1; ;) {
       const { type, kv: next } = await waitForEvent(kv, holder.key, "", from, signal, () => true);
       if (type === "delete") break;
       yield { leader: next, revision: next.modRevision };

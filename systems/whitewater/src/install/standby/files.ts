@@ -99,7 +99,7 @@ export class CopyFiles {
   async *entriesFrom(index: number): AsyncIterable<readonly ReplayedEntry[]> {
     if (index + 1 < this.#wal.firstIndex || index + 1 > this.#wal.lastIndex)
       throw damaged(`its log lacks entry ${index}, at which its snapshot ends`);
-    for (let next = index; next < this.#wal.lastIndex; ) {
+    for (let next = index; next < this.#wal.lastIndex;) {
       const records = await this.#wal.read(next + 1, READ_BYTES);
       if (records.length === 0) throw damaged(`its log lacks entry ${next}`);
       yield records.map((record) => entryOf(next++, record));

@@ -192,7 +192,7 @@ const STALL_MS = 3000;
 /** Rejects once nothing has happened for a whole time limit, so that a client leaves a member that is cut off. */
 async function untilStalled(dialog: Dialog, { access, sent }: Pick<Call<unknown>, "access" | "sent">): Promise<never> {
   const steps = (): number => dialog.checks + dialog.probes + sent.commands.length;
-  for (let before = -1; before < steps(); ) {
+  for (let before = -1; before < steps();) {
     before = steps();
     await delay(timeLimitMs(access, STALL_MS), undefined, { signal: dialog.ended });
   }

@@ -78,7 +78,7 @@ async function refusedRequests(stage: EtcdStage): Promise<void> {
   const check = { broken: "changed which keys a lease has, by a request that it refused" };
   dialog.expect(check, "the number of keys after the lease's end", 0, (await etcd.call("KV/Range", all)).count);
   const invented = { kind: "invented-event", broken: "sent a watch the event of a request that it had refused" };
-  for (let isOver = false; !isOver; ) {
+  for (let isOver = false; !isOver;) {
     const { events, canceled } = await stage.nextOf(
       watch,
       { broken: "let a watch fall silent after refused requests" },

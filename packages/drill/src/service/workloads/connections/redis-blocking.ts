@@ -231,7 +231,7 @@ async function blockedThroughFailover(stage: RedisStage): Promise<void> {
   const over = reply.then(() => {
     isOver = true;
   });
-  for (let [polls, listed] = [0, 0]; !isOver && !dialog.timeUp.aborted; ) {
+  for (let [polls, listed] = [0, 0]; !isOver && !dialog.timeUp.aborted;) {
     await Promise.race([over, delay(PROBE_EVERY_MS)]);
     const { role, isListed } = isOver ? { role: undefined, isListed: false } : await poll(stage, client);
     listed = role === "slave" && isListed ? listed + 1 : 0;

@@ -18,7 +18,7 @@ export interface LogEnd {
 export async function readLog(log: Buffer, onRecord: (record: Buffer) => void, pace: Pace): Promise<LogEnd> {
   const fragments: Buffer[] = [];
   let intactBytes = 0;
-  for (let at = 0; at + HEADER_BYTES <= log.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= log.length;) {
     const end = at + HEADER_BYTES + log.readUInt16LE(at + 4);
     if (end > log.length) break;
     const type = log[at + 6];

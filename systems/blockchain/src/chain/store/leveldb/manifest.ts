@@ -35,7 +35,7 @@ export async function readManifest(dir: string, pace: Pace): Promise<Manifest> {
 }
 
 function apply(manifest: Manifest, edit: Buffer): void {
-  for (const cursor = { offset: 0 }; cursor.offset < edit.length; ) {
+  for (const cursor = { offset: 0 }; cursor.offset < edit.length;) {
     const tag = readVarint(edit, cursor);
     const [first = 0, table = 0, sizeBytes = 0] = (FIELDS[tag] ?? ["number"]).map((kind) => {
       const number = readVarint(edit, cursor);

@@ -39,7 +39,7 @@ function isIntact(table: Buffer, { offset, size }: BlockHandle): boolean {
 
 function* handlesIn(index: Buffer): Generator<BlockHandle> {
   const restartCount = index.readUInt32LE(index.length - 4);
-  for (const cursor = { offset: 0 }; cursor.offset < index.length - 4 * (restartCount + 1); ) {
+  for (const cursor = { offset: 0 }; cursor.offset < index.length - 4 * (restartCount + 1);) {
     readVarint(index, cursor); // How much of its key the entry shares with the one before.
     const keyBytes = readVarint(index, cursor);
     readVarint(index, cursor); // The length of the handle.
