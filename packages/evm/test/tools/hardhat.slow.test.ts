@@ -1,12 +1,14 @@
-/** Runs the tests of a Hardhat 2 project on the development chain. */
+/** Runs the tests of a Hardhat 3 project on the development chain. */
 import { execFile } from "node:child_process";
 import { symlink } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { program } from "@coracle/testing";
 import { expect, it } from "vitest";
 import { copyProject, startChain } from "./chain.ts";
 
+const require = createRequire(import.meta.url);
 const hardhat = program("hardhat");
 
 it.runIf(hardhat)(
@@ -16,8 +18,12 @@ it.runIf(hardhat)(
     try {
       // Hardhat only runs if it is one of the project's packages.
       await symlink(dirname(dirname(hardhat!)), join(project.dir, "node_modules"));
-      const env = { ...process.env, CI: "true", RPC_URL: chain.url };
-      const { stdout } = await promisify(execFile)(hardhat!, ["test", "--network", "coracle"], {
+      const solc = {
+        SOLC_PATH: require.resolve("solc/soljson.js"),
+        SOLC_VERSION: require("solc/package.json").version,
+      };
+      const env = { ...process.env, ...solc, CI: "true", RPC_URL: chain.url };
+      const { stdout } = await promisify(execFile)(hardhat!, ["test", "nodejs", "--network", "coracle"], {
         cwd: project.dir,
         env,
       });
