@@ -34,9 +34,9 @@ function runOf(files, seconds, { seed = "", slowness = 1 } = {}) {
 }
 
 describe("a run", () => {
-  it("keeps its budget however many tests there are, also if they take a quarter longer than recorded", () => {
+  it("keeps its budget however many tests there are, also if they take a quarter longer than recorded", async () => {
     const keepsBudget = (files, seconds) => runOf(files, seconds, { slowness: 1.25 }).left >= -1e-9;
-    fc.assert(fc.property(anyFiles, fc.integer({ min: 0, max: 2000 }), keepsBudget), { numRuns: 20 });
+    await fc.assert(fc.property(anyFiles, fc.integer({ min: 0, max: 2000 }), keepsBudget), { numRuns: 20 });
   });
 
   it("includes the core and the changed tests, even without time for them", () => {
@@ -68,13 +68,13 @@ describe("a run", () => {
   });
 });
 
-it("the parts of --all hold each file once, whatever order a machine lists them in", () => {
+it("the parts of --all hold each file once, whatever order a machine lists them in", async () => {
   const property = fc.property(anyFiles, fc.integer({ min: 1, max: 8 }), (files, count) => {
     const parts = partsOf(files, count, 500);
     expect(pathsOf(parts.flat()).sort()).toEqual(pathsOf(files).sort());
     expect(partsOf(files.toReversed(), count, 500)).toEqual(parts);
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 describe("by the recorded durations", () => {

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { importsOf, readSources, root, type SourceFile } from "@coracle/testing";
 import { parseAst } from "rolldown/parseAst";
@@ -215,6 +215,14 @@ describe("sources", () => {
 });
 
 describe("the checkout", () => {
+  it("awaits or returns each property check, which would otherwise outlive its test", () => {
+    const tests = globSync("{packages/*,systems/*,scripts}/test/**/*.ts", { cwd: root });
+    const isFloating = (path: string) =>
+      /[;{}]\n+ *(fc\.assert\(|assert\(\s*property\()/.test(readFileSync(join(root, path), "utf8"));
+    expect(tests.length).toBeGreaterThan(0);
+    expect(tests.filter(isFloating)).toEqual([]);
+  });
+
   it("builds every package that it has", () => {
     const { references } = JSON.parse(readFileSync(join(root, "tsconfig.json"), "utf8"));
     const built = references.map(({ path }: { path: string }) => path).sort();

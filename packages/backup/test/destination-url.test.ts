@@ -35,7 +35,7 @@ it.each([
   expect(() => parseDestination(url)).not.toThrow("hunter2");
 });
 
-it("throws only its own errors", () => {
+it("throws only its own errors", async () => {
   const piece = fc.oneof(fc.constantFrom("%2F", "%ff", "/", "?endpoint=", "@", ":"), fc.string({ maxLength: 3 }));
   const property = fc.property(fc.constantFrom("file:///", "s3://shop/", "s3://"), fc.array(piece), (start, rest) => {
     try {
@@ -44,5 +44,5 @@ it("throws only its own errors", () => {
       expect(error).toMatchObject({ code: "bad-setting" });
     }
   });
-  fc.assert(property, { seed: testSeed, numRuns: 500 });
+  await fc.assert(property, { seed: testSeed, numRuns: 500 });
 });

@@ -27,7 +27,7 @@ it("what came before an upgrade is unknown, and so may be shared", () => {
   expect(relate(at(A, 21), upgraded)).toEqual({ kind: "diverged", sharedIndex: 20 });
 });
 
-it("agrees with the entries of logs that fork at random, and never shares too little once it forgets", () => {
+it("agrees with the entries of logs that fork at random, and never shares too little once it forgets", async () => {
   const step = fc.record({ from: fc.nat(), keeps: fc.nat(), writes: fc.nat(4), isLast: fc.boolean() });
   const logsOf = (steps) => {
     const logs = [{ lineage: FIRST, entries: ["s", "s", "s"] }];
@@ -38,7 +38,7 @@ it("agrees with the entries of logs that fork at random, and never shares too li
     }
     return logs;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: "max" }), fc.nat(), fc.nat(), (steps, i, j) => {
       const logs = logsOf(steps);
       const [a, b] = [logs[i % logs.length], logs[j % logs.length]];

@@ -16,7 +16,7 @@ async function linesOf(text: string, size: number, options = {}) {
 it("yields the same lines wherever the chunks end, even within a character", async () => {
   const line = fc.string({ unit: fc.constantFrom("a", "é", "€", "🛶", " ") });
   await fc.assert(
-    fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 9 }), async (lines, size) => {
+    fc.property(fc.array(line), fc.integer({ min: 1, max: 9 }), async (lines, size) => {
       expect(await linesOf(lines.map((each) => `${each}\n`).join(""), size)).toEqual(lines);
     }),
     { seed: 1 },

@@ -128,9 +128,9 @@ describe("a POST without an Origin header", () => {
   });
 });
 
-test("a public DNS name that is not in ALLOWED_HOSTS gets 421", () => {
+test("a public DNS name that is not in ALLOWED_HOSTS gets 421", async () => {
   const label = fc.stringMatching(/^[a-z0-9]{1,12}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(label, { minLength: 1, maxLength: 4 }),
       fc.constantFrom("com", "dev", "app", "io"),

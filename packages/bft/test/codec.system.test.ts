@@ -45,14 +45,14 @@ describe("consensus messages", () => {
     expect(decodeMessage(encodeMessage(message))).toEqual(message);
   });
 
-  it("that were altered or truncated are refused, or still decode to valid messages", () => {
+  it("that were altered or truncated are refused, or still decode to valid messages", async () => {
     const change = fc.record({
       which: fc.nat(messages.length - 1),
       at: fc.nat(),
       byte: fc.nat(255),
       isCut: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ which, at, byte, isCut }) => {
         const bytes = encodeMessage(messages[which] as Message);
         const place = at % bytes.length;

@@ -125,7 +125,7 @@ const parameters = { seed: testSeed, numRuns: Number(process.env.SECRET_RUNS ?? 
 
 describe("a random secret", () => {
   it("is in no file wherever the pod got it, even if the logs are kept, and is put back for a run", async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       secrets,
       pick(PLACES),
       pick(FORMS),
@@ -147,7 +147,7 @@ describe("a random secret", () => {
   });
 
   it("that no manifest has is in no log and no error", async () => {
-    const property = fc.asyncProperty(secrets, pick(FORMS), async (secret, form) => {
+    const property = fc.property(secrets, pick(FORMS), async (secret, form) => {
       const { text } = await publish({}, { said: `using ${FORMS[form](secret.value)} now` });
       expectAbsent(text, secret, form);
     });

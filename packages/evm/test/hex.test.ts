@@ -2,8 +2,8 @@ import { assert, property, uint8Array } from "fast-check";
 import { expect, it } from "vitest";
 import { fromHex, toHex } from "../src/bytes/hex.ts";
 
-it("fromHex reads what toHex wrote, at short and long lengths", () => {
-  assert(
+it("fromHex reads what toHex wrote, at short and long lengths", async () => {
+  await assert(
     property(uint8Array({ maxLength: 600, size: "max" }), (bytes) => {
       expect(fromHex(toHex(bytes), bytes.length)).toEqual(bytes);
     }),

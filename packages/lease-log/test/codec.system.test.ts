@@ -11,7 +11,7 @@ const number = fc.nat(2 ** 31);
 const commands = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 12 });
 
 describe("messages", () => {
-  it("decode to what was encoded", () => {
+  it("decode to what was encoded", async () => {
     const append: fc.Arbitrary<Append> = fc.record({
       type: fc.constant("append" as const),
       epoch: number,
@@ -20,7 +20,7 @@ describe("messages", () => {
       commit: number,
       echo: fc.double({ min: 0, max: 1e12, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(append, fc.uint8Array(), (message, rest) => {
         const decoded = decodeMessage(Buffer.concat([encodeAppend(message), rest]));
         expect(decoded.message).toEqual(message);
@@ -56,8 +56,8 @@ describe("messages", () => {
     expect(() => decodeMessage(Buffer.from('\0{"type":"probe","session":1}'))).toThrow(WireError);
   });
 
-  it("of random bytes either decode or fail with a WireError", () => {
-    fc.assert(
+  it("of random bytes either decode or fail with a WireError", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         try {
           const { message, rest } = decodeMessage(Buffer.from(bytes));
@@ -72,8 +72,8 @@ describe("messages", () => {
 });
 
 describe("blocks of log entries", () => {
-  it("return the encoded entries, also when sliced", () => {
-    fc.assert(
+  it("return the encoded entries, also when sliced", async () => {
+    await fc.assert(
       fc.property(commands, fc.nat(12), fc.nat(12), fc.integer({ min: 1, max: 200 }), (list, a, b, max) => {
         const block = checkBlock(10, list.length, encodeBlock(10, 7, list).bytes);
         expect(recordsOf(block)).toHaveLength(list.length);

@@ -20,8 +20,8 @@ function logOf(list: readonly number[]): LogIndex {
   return log;
 }
 
-it("LogIndex knows the epoch of each entry through appends, truncations and compactions", () => {
-  fc.assert(
+it("LogIndex knows the epoch of each entry through appends, truncations and compactions", async () => {
+  await fc.assert(
     fc.property(epochs, fc.nat(30), fc.nat(30), (list, cut, drop) => {
       const last = Math.min(cut, list.length);
       const base = Math.min(drop, last);
@@ -37,8 +37,8 @@ it("LogIndex knows the epoch of each entry through appends, truncations and comp
   );
 });
 
-it("LogIndex finds the common prefix of two logs that share a history", () => {
-  fc.assert(
+it("LogIndex finds the common prefix of two logs that share a history", async () => {
+  await fc.assert(
     fc.property(epochs, epochs, epochs, fc.nat(30), (shared, mine, theirs, drop) => {
       const end = shared.at(-1) ?? 0;
       // Each epoch has one writer, so after the shared part the two logs have no epoch in common.

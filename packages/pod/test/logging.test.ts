@@ -53,13 +53,13 @@ describe("a log line", () => {
     });
   });
 
-  test("is valid JSON for any value, including cycles and bigints", () => {
+  test("is valid JSON for any value, including cycles and bigints", async () => {
     const loop: Record<string, unknown> = {};
     loop.self = loop;
     expect(() =>
       logged({ loop, big: 10n, fn: () => 1, bytes: new Uint8Array(3), map: new Map([["a", 1]]) }),
     ).not.toThrow();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.string(), fc.anything({ withBigInt: true, withDate: true, withMap: true })),
         (o) => void logged(o),

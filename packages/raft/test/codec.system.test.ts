@@ -16,8 +16,8 @@ const entries = fc
   .map(([first, list]) => list.map(([term, what], i) => ({ index: first + i, term, ...what })));
 
 describe("entries", () => {
-  it("survive a round trip", () => {
-    fc.assert(
+  it("survive a round trip", async () => {
+    await fc.assert(
       fc.property(entries, (list) => {
         expect(decodeEntries(encodeEntries(list, 3), 3, list[0]?.index ?? 0)).toEqual(list);
       }),
@@ -26,7 +26,7 @@ describe("entries", () => {
 });
 
 describe("messages", () => {
-  it("survive a round trip", () => {
+  it("survive a round trip", async () => {
     const flags = { isPre: fc.boolean(), isTransfer: fc.boolean() };
     const message: fc.Arbitrary<Message> = fc.oneof(
       fc.record({ type: fc.constant("vote" as const), term: number, lastIndex: number, lastTerm: number, ...flags }),
@@ -59,7 +59,7 @@ describe("messages", () => {
         };
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         message.filter((it) => it.type !== "append" || it.prevIndex + 1 === (it.entries[0]?.index ?? it.prevIndex + 1)),
         (it) => {
@@ -69,7 +69,7 @@ describe("messages", () => {
     );
   });
 
-  it("that are invalid are refused with a typed error", () => {
+  it("that are invalid are refused with a typed error", async () => {
     const append = encodeMessage({
       type: "append",
       term: 1,
@@ -84,7 +84,7 @@ describe("messages", () => {
       // A boolean that is neither 0 nor 1.
       fc.integer({ min: 2, max: 255 }).map((byte) => Uint8Array.from([2, 0, 0, 0, 0, 0, 1, byte, 0])),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(wrong, (bytes) => {
         expect(() => decodeMessage(Buffer.from(bytes))).toThrow(WireError);
       }),
@@ -92,9 +92,9 @@ describe("messages", () => {
     );
   });
 
-  it("have one encoding: any bytes that decode are encoded the same again", () => {
+  it("have one encoding: any bytes that decode are encoded the same again", async () => {
     const some = fc.tuple(fc.nat(11), fc.uint8Array({ maxLength: 40 }));
-    fc.assert(
+    await fc.assert(
       fc.property(some, ([kind, rest]) => {
         const bytes = Buffer.from([kind, ...rest]);
         let message: Message;

@@ -266,7 +266,7 @@ describe("recovery", () => {
       { weight: 1, arbitrary: fc.record({ op: fc.constant("reopen" as const), n: fc.constant(0) }) },
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(operation, { maxLength: 25 }), async (operations) => {
+      fc.property(fc.array(operation, { maxLength: 25 }), async (operations) => {
         const own = await mkdtemp(join(dir, "model-"));
         const options = { dir: own, segmentBytes: 120 };
         let wal = await openWal(options);

@@ -26,8 +26,8 @@ function parse(bytes: Buffer, cuts: readonly number[], max = 1 << 20): Frame[] {
 }
 
 describe("FrameParser", () => {
-  it("returns the encoded frames, however the bytes are split into chunks", () => {
-    fc.assert(
+  it("returns the encoded frames, however the bytes are split into chunks", async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat(4000), { maxLength: 20 }), (list, cuts) => {
         const taken = parse(encode(list), cuts);
         expect(taken.map((f) => ({ ...f, payload: new Uint8Array(f.payload) }))).toEqual(list);
@@ -35,8 +35,8 @@ describe("FrameParser", () => {
     );
   });
 
-  it("parses arbitrary bytes or throws a WireError, never another error", () => {
-    fc.assert(
+  it("parses arbitrary bytes or throws a WireError, never another error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.array(fc.nat(200), { maxLength: 5 }), (bytes, cuts) => {
         try {
           parse(Buffer.from(bytes), cuts, 100);

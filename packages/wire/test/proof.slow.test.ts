@@ -109,14 +109,14 @@ describe("the handshake", () => {
     expect(() => shake(knows(NEW), lenient)).toThrow(/other side has a different secret/);
   });
 
-  it("fails when any byte of any of its frames is changed, cut off or added", () => {
+  it("fails when any byte of any of its frames is changed, cut off or added", async () => {
     const change = fc.record({
       at: fc.integer({ min: 0, max: 3 }),
       how: fc.constantFrom("flip", "cut", "add"),
       where: fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
       bits: fc.integer({ min: 1, max: 255 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ at, how, where, bits }) => {
         const tampered = (sent: Answer, n: number): Answer => {
           if (n !== at) return sent;

@@ -59,7 +59,7 @@ describe("the byte count for maxmemory", () => {
   it("is exact after random writes, including those on a worker thread and those during the initial scan", async () => {
     await using solo = await startSolo({ workLimits: { ...workLimitsOf(), longSteps: 5000 } });
     const { keys, space } = solo.store.ownership;
-    for (const commands of fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), 6)) {
+    for (const commands of await fc.sample(fc.array(changes, { minLength: 20, maxLength: 20 }), { numRuns: 6 })) {
       const tallies = [new SizeCounter(keys), new SizeCounter(space.parts)] as const;
       [keys.sizeCounter, space.parts.sizeCounter] = tallies;
       for (const [i, words] of commands.entries()) {

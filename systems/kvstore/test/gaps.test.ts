@@ -42,7 +42,7 @@ it("a walk that was suspended during a write does not hide that row from later o
   expect(walk(layer, {})).toEqual([0, 31]);
 });
 
-it("walks find exactly the rows that exist, after any writes, rollbacks and sealed memtables", () => {
+it("walks find exactly the rows that exist, after any writes, rollbacks and sealed memtables", async () => {
   const kind = fc.constantFrom("remove", "remove", "set", "allocate", "allocateResizable", "absorb", "undo", "seal");
   const step = fc.tuple(kind, fc.nat(80), fc.nat(80), fc.nat(40), fc.boolean(), fc.boolean(), fc.boolean());
   const property = fc.property(fc.array(step, { minLength: 40, maxLength: 80 }), (steps) => {
@@ -72,5 +72,5 @@ it("walks find exactly the rows that exist, after any writes, rollbacks and seal
       expect(walk(layer, query)).toEqual(isReverse ? expected.reverse() : expected);
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -58,8 +58,8 @@ const stream = fc
   });
 
 describe("the request parser", () => {
-  it("gives the same requests however the stream is split into chunks", () => {
-    fc.assert(
+  it("gives the same requests however the stream is split into chunks", async () => {
+    await fc.assert(
       fc.property(stream, fc.array(fc.nat(), { maxLength: 20 }), (bytes, points) => {
         expect(parse(cut(bytes, points))).toEqual(parse([bytes]));
       }),
@@ -67,8 +67,8 @@ describe("the request parser", () => {
     );
   });
 
-  it("gives the same requests byte by byte", () => {
-    fc.assert(
+  it("gives the same requests byte by byte", async () => {
+    await fc.assert(
       fc.property(stream, (bytes) => {
         expect(parse([...bytes].map((byte) => Buffer.of(byte)))).toEqual(parse([bytes]));
       }),
@@ -76,8 +76,8 @@ describe("the request parser", () => {
     );
   });
 
-  it("returns exactly the words that were sent", () => {
-    fc.assert(
+  it("returns exactly the words that were sent", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(word, { minLength: 1, maxLength: 6 }), { maxLength: 5 }), (sent) => {
         const { requests } = parse([Buffer.concat(sent.map((words) => resp(...words)))]);
         expect(requests).toEqual(sent.map((words) => words.map((bytes) => Buffer.from(bytes).toString("latin1"))));
@@ -85,8 +85,8 @@ describe("the request parser", () => {
     );
   });
 
-  it("does not crash on random bytes", () => {
-    fc.assert(
+  it("does not crash on random bytes", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 }), (chunks) => void parse(chunks)),
     );
   });
@@ -124,8 +124,8 @@ describe("inline commands", () => {
     expect(() => words(text)).toThrow("unbalanced quotes");
   });
 
-  it("of random quotes and backslashes either parse or fail with a KvStoreError", () => {
-    fc.assert(
+  it("of random quotes and backslashes either parse or fail with a KvStoreError", async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a"' \\]{0,2000}$/), (text) => {
         try {
           parseInline(Buffer.from(text));

@@ -191,7 +191,7 @@ describe("an RDB dump", () => {
       throw error;
     };
     const changes = fc.array(fc.tuple(fc.noBias(fc.nat()), fc.nat(255)), { minLength: 1, maxLength: 3 });
-    const property = fc.asyncProperty(fc.constantFrom(...sound), changes, fc.nat(), async (start, changed, cut) => {
+    const property = fc.property(fc.constantFrom(...sound), changes, fc.nat(), async (start, changed, cut) => {
       const bytes = Buffer.from(start);
       for (const [at, byte] of changed) bytes[9 + (at % (bytes.length - 17))] = byte;
       const halves = [bytes.subarray(0, cut % bytes.length), bytes.subarray(cut % bytes.length)];

@@ -49,7 +49,7 @@ it("a failed request closes all streams", async () => {
   expect(tunnel.isClosed).toBe(true);
 });
 
-it("malformed frames are refused as such", () => {
+it("malformed frames are refused as such", async () => {
   const { far } = connect();
   const bytes = fc.array(fc.oneof({ arbitrary: fc.constant(0), weight: 4 }, fc.nat(8)), { maxLength: 60, size: "max" });
   const property = fc.property(bytes, (frames) => {
@@ -59,7 +59,7 @@ it("malformed frames are refused as such", () => {
       expect(error).toMatchObject({ code: "protocol" });
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it("a parser gives back exactly what it was sent, wherever that ends", () => {

@@ -211,8 +211,8 @@ describe("decodeProtobuf", () => {
     expect(() => decodeProtobuf(body)).toThrow(WireError);
   });
 
-  it("throws only WireError, whatever the input", () => {
-    fc.assert(
+  it("throws only WireError, whatever the input", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const head = encode([
           [

@@ -134,7 +134,7 @@ const running = (steps: readonly Step[]) => async (dir: string) => {
 describe.runIf(hasProc)("a power failure", () => {
   test("leaves exactly what was synced", () =>
     fc.assert(
-      fc.asyncProperty(anyProgram, async (steps) => {
+      fc.property(anyProgram, async (steps) => {
         const synced = model(steps).map(([name, [content]]) => [name, content]);
         expect(await survivorsOf(running(steps))).toEqual(Object.fromEntries(synced));
       }),
@@ -142,7 +142,7 @@ describe.runIf(hasProc)("a power failure", () => {
 
   test("that tears adds at most the beginning of each file's next change", () =>
     fc.assert(
-      fc.asyncProperty(anyProgram, fc.nat(), async (steps, seed) => {
+      fc.property(anyProgram, fc.nat(), async (steps, seed) => {
         const [found, files] = [await survivorsOf(running(steps), seed), model(steps)];
         expect(Object.keys(found).sort()).toEqual(files.map(([name]) => name).sort());
         for (const [name, [synced, next = synced]] of files) {

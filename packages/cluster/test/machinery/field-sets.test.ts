@@ -32,8 +32,8 @@ const path = fc.array(fc.constantFrom("f:a", "f:b", "v:1"), { minLength: 1, maxL
 const paths = fc.array(path, { maxLength: 6 });
 
 describe("a managedFields field set", () => {
-  it("behaves as a set of paths", () => {
-    fc.assert(
+  it("behaves as a set of paths", async () => {
+    await fc.assert(
       fc.property(paths, paths, (left, right) => {
         const [a, b] = [setOf(left), setOf(right)];
         const [inA, inB] = [new Set(left.map(text)), new Set(right.map(text))];

@@ -24,9 +24,9 @@ it.each([
   expect(jsonSyntaxError(text)).toBe(message);
 });
 
-it("the JSON scanner finds an error exactly when JSON.parse does", () => {
+it("the JSON scanner finds an error exactly when JSON.parse does", async () => {
   const fragments = fc.constantFrom('{"a":', "[", "1", '"s"', ",", "}", "]", "tru", "null", " ", "-", "\\", ":");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fragments, { maxLength: 8 }), (parts) => {
       const text = parts.join("");
       let isValid = true;

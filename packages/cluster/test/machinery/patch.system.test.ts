@@ -60,9 +60,9 @@ describe("JSON patch", () => {
     expect(() => applyJsonPatch({}, patch)).toThrow("objects and lists may be nested 500 deep");
   });
 
-  it("restores the document if an add is followed by a remove of the same path", () => {
+  it("restores the document if an add is followed by a remove of the same path", async () => {
     const key = fc.string({ minLength: 1 }).filter((text) => text !== "__proto__");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(key, fc.jsonValue()), key, fc.jsonValue(), (document, name, value) => {
         fc.pre(!Object.hasOwn(document, name));
         const path = `/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`;
@@ -87,8 +87,8 @@ describe("merge patch", () => {
     });
   });
 
-  it("is idempotent", () => {
-    fc.assert(
+  it("is idempotent", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (target, patch) => {
         const once = applyMergePatch(jsonClone(target), patch);
         expect(applyMergePatch(jsonClone(once), patch)).toEqual(once);

@@ -42,8 +42,8 @@ describe("a resource quantity", () => {
     expect(compareQuantities("1Gi", "1G")).toBe(1);
   });
 
-  it("round-trips through formatting and parsing, in decimal and binary form", () => {
-    fc.assert(
+  it("round-trips through formatting and parsing, in decimal and binary form", async () => {
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: -(10n ** 24n), max: 10n ** 24n }),
         fc.constantFrom("decimal", "binary"),
@@ -54,11 +54,11 @@ describe("a resource quantity", () => {
     );
   });
 
-  it("has a canonical form that is idempotent", () => {
+  it("has a canonical form that is idempotent", async () => {
     const text = fc
       .tuple(fc.nat(), fc.constantFrom("", "m", "k", "Mi", "Gi", "e3", "u"))
       .map((parts) => parts.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(text, (quantity) => {
         expect(canonicalQuantity(canonicalQuantity(quantity))).toBe(canonicalQuantity(quantity));
       }),

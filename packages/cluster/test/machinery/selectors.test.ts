@@ -39,7 +39,7 @@ describe("a label selector in kubectl's syntax", () => {
     expect(() => parseSelector(text)).toThrow(expect.objectContaining({ reason: "BadRequest" }));
   });
 
-  it("round-trips through formatting and parsing", () => {
+  it("round-trips through formatting and parsing", async () => {
     const word = fc.stringMatching(/^[a-z]([-a-z0-9]{0,8}[a-z0-9])?$/);
     const listed = fc.record({
       key: word,
@@ -51,7 +51,7 @@ describe("a label selector in kubectl's syntax", () => {
       operator: fc.constantFrom("Exists" as const, "DoesNotExist" as const),
       values: fc.constant([] as string[]),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.oneof(listed, bare), { selector: ({ key }) => key }), (requirements) => {
         const selector: Selector = requirements.toSorted((a, b) => (a.key < b.key ? -1 : 1));
         expect(parseSelector(formatSelector(selector))).toEqual(selector);

@@ -59,8 +59,8 @@ function parseInPieces(whole: Buffer, sizes: readonly number[]): Frame[] {
 }
 
 describe("SPDY frames", () => {
-  test("round-trip through encoding and parsing, however the bytes are split", () => {
-    fc.assert(
+  test("round-trip through encoding and parsing, however the bytes are split", async () => {
+    await fc.assert(
       fc.property(
         fc.array(frames, { maxLength: 8 }),
         fc.array(fc.integer({ min: 1, max: 64 }), { maxLength: 30 }),
@@ -73,7 +73,7 @@ describe("SPDY frames", () => {
     );
   });
 
-  test("any bytes parse or fail with a StreamError, however they are split", () => {
+  test("any bytes parse or fail with a StreamError, however they are split", async () => {
     const control = fc.tuple(fc.constantFrom(0x80030001, 0x80030004, 0x80030007, 0x80020001, 1), bytes);
     const input = fc.oneof(
       bytes,
@@ -92,7 +92,7 @@ describe("SPDY frames", () => {
         return "failed";
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(input, (data) => {
         const whole = outcome(() => parseInPieces(data, []));
         const cut = outcome(() =>
@@ -131,8 +131,8 @@ describe("SPDY headers", () => {
     peer.close();
   });
 
-  test("any block is read or refused with a StreamError", () => {
-    fc.assert(
+  test("any block is read or refused with a StreamError", async () => {
+    await fc.assert(
       fc.property(bytes, (block) => {
         try {
           readBlock(block);

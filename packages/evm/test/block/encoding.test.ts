@@ -76,10 +76,10 @@ describe("a block", () => {
     expect(encodeBlock(back)).toEqual(encoded);
   });
 
-  it("is refused as malformed, or encodes to the same bytes, whatever byte is changed", () => {
+  it("is refused as malformed, or encodes to the same bytes, whatever byte is changed", async () => {
     const encoded = encodeBlock(block);
     const change = fc.record({ at: fc.nat(encoded.length - 1), by: fc.integer({ min: 1, max: 255 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(change, ({ at, by }) => {
         const changed = encoded.slice();
         changed[at] ^= by;

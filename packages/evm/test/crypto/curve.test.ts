@@ -3,9 +3,9 @@ import { expect, it } from "vitest";
 import { curves } from "../../src/crypto/curve.ts";
 import { CURVE_ORDER, recoverAddress, sign } from "../../src/crypto/signature.ts";
 
-it("secp256k1 gives the same results with its native binding and with WebAssembly", () => {
+it("secp256k1 gives the same results with its native binding and with WebAssembly", async () => {
   const word = fc.uint8Array({ minLength: 32, maxLength: 32 });
-  fc.assert(
+  await fc.assert(
     fc.property(word, word, word, word, fc.constantFrom(0, 1), (hash, key, r, s, parity) => {
       key[0] = 1;
       const [first, ...others] = curves.map((curve) => ({ ...curve.sign(hash, key), key: curve.publicKey(key) }));

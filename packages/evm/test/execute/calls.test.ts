@@ -9,11 +9,11 @@ import { callable, program } from "./random-program.ts";
 const rules = rulesAt("prague");
 const free = { ...block, baseFee: 0n, blobBaseFee: 0n };
 
-it("a call gives the same result whether or not other calls ran before it on the same block", () => {
+it("a call gives the same result whether or not other calls ran before it on the same block", async () => {
   const [kept, fresh] = [createMachine({ precompiles }), createMachine({ precompiles })];
   const codes = fc.tuple(...callable.map(() => program));
   const order = fc.array(fc.nat(callable.length - 1), { minLength: 2, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(codes, order, fc.bigInt(30_000n, 400_000n), (programs, calls, gasLimit) => {
       const state = new MemoryState(
         accounts(Object.fromEntries(callable.map((digits, index) => [digits, programs[index]]))),

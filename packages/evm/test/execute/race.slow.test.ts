@@ -100,7 +100,7 @@ async function theirs(hardfork: Hardfork, codes: Codes, gas: bigint) {
 it.each(forks)("random contracts give the same results as in ethereumjs: %s", async (fork, hardfork) => {
   const gas = fc.oneof(fc.bigInt(100n, 60_000n), fc.constant(2_000_000n));
   await fc.assert(
-    fc.asyncProperty(program, program, program, gas, async (first, second, third, limit) => {
+    fc.property(program, program, program, gas, async (first, second, third, limit) => {
       const codes = { "5e": "", c0de: first, beef: second, cafe: third };
       expect(ours(fork, codes, limit)).toEqual(await theirs(hardfork, codes, limit));
     }),

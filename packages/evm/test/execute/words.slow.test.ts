@@ -65,9 +65,9 @@ const word = fc.oneof(
     .map((digits) => BigInt(`0x${digits.join("")}`)),
 );
 
-it.each(Object.entries(operations))("the opcode 0x%s computes the same as BigInt", (opcode, expected) => {
+it.each(Object.entries(operations))("the opcode 0x%s computes the same as BigInt", async (opcode, expected) => {
   const { machine } = machineWith({}, { fork: "osaka" });
-  fc.assert(
+  await fc.assert(
     fc.property(word, word, word, (a, b, c) => {
       const code = fromHex(`0x7f${hex(c)}7f${hex(b)}7f${hex(a)}${opcode}5f5260205ff3`);
       const { output } = machine.call(message(), { overrides: [{ address: contract, code }] });

@@ -103,7 +103,7 @@ it("no change and no reorg alters the rules of a block that exists", async () =>
       expect(seen.map((_, height) => rulesAt(BigInt(height)))).toEqual(seen);
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(change, change, fc.constantFrom(undefined, "reorg")), { minLength: 8 }), run),
     { numRuns: 20 },
   );

@@ -24,8 +24,8 @@ const modulus = fc
   .map(([value, twos]) => BigInt.asUintN(256, value << BigInt(twos)))
   .filter((value) => value > 0n);
 
-it("modular exponentiation in WebAssembly matches BigInt, for odd and even moduli", () => {
-  fc.assert(
+it("modular exponentiation in WebAssembly matches BigInt, for odd and even moduli", async () => {
+  await fc.assert(
     fc.property(word, fc.uint8Array({ maxLength: 40 }), modulus, (base, exponent, by) => {
       expect(smallModexp(base, exponent, by)).toBe(plainPower(base, toInteger(exponent), by));
     }),

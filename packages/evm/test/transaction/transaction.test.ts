@@ -73,8 +73,8 @@ describe("any transaction", () => {
     nonces: fc.array(small, { maxLength: 2 }),
   });
 
-  it("survives signing and decoding", () => {
-    fc.assert(
+  it("survives signing and decoding", async () => {
+    await fc.assert(
       fc.property(fields, ({ nonces, ...rest }) => {
         const authorizationList = nonces.map((nonce) =>
           signAuthorization({ chainId: 1n, address: rest.to, nonce }, key),
@@ -89,10 +89,10 @@ describe("any transaction", () => {
     );
   });
 
-  it("is refused as malformed, or decoded to something that encodes to the same bytes", () => {
+  it("is refused as malformed, or decoded to something that encodes to the same bytes", async () => {
     const raws = rows.map(({ raw }) => fromHex(raw));
     const changed = fc.record({ raw: fc.constantFrom(...raws), at: fc.nat(400), by: fc.integer({ min: 1, max: 255 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(changed, ({ raw, at, by }) => {
         const bytes = raw.slice();
         bytes[at % bytes.length] ^= by;
@@ -100,7 +100,7 @@ describe("any transaction", () => {
       }),
       { numRuns: 2000 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(outcome(bytes)).toBe("fine");
       }),

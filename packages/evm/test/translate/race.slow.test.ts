@@ -10,7 +10,7 @@ import { code, input } from "./random-code.ts";
 const machines = [false, { afterGas: 0n }].map((translate) => createMachine({ precompiles, translate }));
 const plenty = 10_000_000n;
 
-it.each<ForkName>(["berlin", "osaka"])("translated contracts behave like interpreted ones: %s", (fork) => {
+it.each<ForkName>(["berlin", "osaka"])("translated contracts behave like interpreted ones: %s", async (fork) => {
   /** Runs the contracts on both machines, and returns the gas that they used. */
   const race = (codes: readonly string[], data: Uint8Array, gasLimit: bigint): bigint => {
     const [first = "", second = "", third = ""] = codes;
@@ -25,7 +25,7 @@ it.each<ForkName>(["berlin", "osaka"])("translated contracts behave like interpr
     return gasUsed + gasRefunded;
   };
   const min = race([], new Uint8Array(640).fill(1), plenty);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(code, code, code), input, fc.nat(1000), (codes, data, part) => {
       const spent = race(codes, data, plenty);
       // In the first run, the gas ends somewhere on the way. In the second, only one unit is missing.

@@ -8,8 +8,8 @@ import type { ElectionTiming } from "../../src/election/types.ts";
 import { manualClock } from "../manual-clock.ts";
 
 describe("MicroTime", () => {
-  test("is formatted with six fractional digits, and parses to the same value", () => {
-    fc.assert(
+  test("is formatted with six fractional digits, and parses to the same value", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 4e15 }), (micros) => {
         expect(microTime(micros)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
         expect(parseMicroTime(microTime(micros))).toBe(micros);

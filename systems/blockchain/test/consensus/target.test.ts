@@ -21,8 +21,8 @@ describe("compact targets (nBits)", () => {
     expect(targetOf(bits)).toBe(target);
   });
 
-  test("survive a round trip", () => {
-    fc.assert(
+  test("survive a round trip", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 1n, max: (1n << 255n) - 1n }), (target) => {
         const bits = bitsOf(target);
         const back = targetOf(bits) as bigint;

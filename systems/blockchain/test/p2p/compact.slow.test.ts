@@ -96,9 +96,9 @@ describe("reconstructing a compact block", () => {
   );
   const poolOf = (txs: readonly Transaction[]) => txs.map((tx) => ({ tx, wtxid: wtxid(tx) }));
 
-  it("yields the original block, whichever of its transactions the mempool has", () => {
+  it("yields the original block, whichever of its transactions the mempool has", async () => {
     const strangers = makeLine(genesisLike, 5).map(({ transactions }) => transactions[0]!);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.subarray([...block.transactions.slice(1)]),
         fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),

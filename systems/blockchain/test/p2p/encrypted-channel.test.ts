@@ -126,12 +126,12 @@ describe("the v2 transport (BIP 324)", () => {
     checkPacketVector(row),
   );
 
-  it("delivers messages both ways with any chunking and garbage, and across rekeying", () => {
+  it("delivers messages both ways with any chunking and garbage, and across rekeying", async () => {
     const message = fc.record({
       command: fc.constantFrom("ping", "tx", "block", "addrv2", "version", "wtxidrelay", "something"),
       payload: fc.uint8Array({ maxLength: 600 }).map((bytes) => Buffer.from(bytes)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(message, { maxLength: 30 }),
         fc.array(fc.integer({ min: 1, max: 5000 }), { minLength: 1, maxLength: 20 }),
@@ -174,8 +174,8 @@ describe("the v2 transport (BIP 324)", () => {
     expect(bytes.length).toBe(encodeFrame(magic, "ping", Buffer.alloc(8)).length - 3);
   });
 
-  it("fails if any byte is altered in transit", () => {
-    fc.assert(
+  it("fails if any byte is altered in transit", async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 255 }), (place, change) => {
         const [a, b] = pair();
         a.channel.send("ping", Buffer.alloc(8));

@@ -141,9 +141,9 @@ describe("P2P messages", () => {
 describe("v1 message frames", () => {
   const bytes = Buffer.concat(MESSAGES.map((message) => encodeMessage(magic, message)));
 
-  it("decode the same however the stream is chunked", () => {
+  it("decode the same however the stream is chunked", async () => {
     const whole = framesOf(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 50 }), (sizes) => {
         const decoder = messageDecoder(magic);
         const frames: Frame[] = [];
@@ -191,9 +191,9 @@ describe("v1 message frames", () => {
 });
 
 describe("message decoders", () => {
-  it("throw only P2pError on random payloads", () => {
+  it("throw only P2pError on random payloads", async () => {
     const commands = fc.constantFrom(...MESSAGES.map(({ command }) => command));
-    fc.assert(
+    await fc.assert(
       fc.property(commands, fc.uint8Array({ maxLength: 300 }), (command, payload) => {
         try {
           decodeMessage({ command, payload: Buffer.from(payload) });
@@ -205,9 +205,9 @@ describe("message decoders", () => {
     );
   });
 
-  it("throw only P2pError on valid messages with corrupted bytes", () => {
+  it("throw only P2pError on valid messages with corrupted bytes", async () => {
     const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...MESSAGES),
         fc.array(change, { minLength: 1, maxLength: 6 }),

@@ -78,8 +78,8 @@ const damaged = (original: Buffer) =>
     });
 
 describe("transactions", () => {
-  test("survive a round trip, and their size and weight match their encoding", () => {
-    fc.assert(
+  test("survive a round trip, and their size and weight match their encoding", async () => {
+    await fc.assert(
       fc.property(transaction, (tx) => {
         const encoded = encodeTransaction(tx);
         const bare = encodeTransaction(tx, { witness: false });
@@ -92,8 +92,8 @@ describe("transactions", () => {
     );
   });
 
-  test("embedded in other bytes equal a copy built from their parts", () => {
-    fc.assert(
+  test("embedded in other bytes equal a copy built from their parts", async () => {
+    await fc.assert(
       fc.property(transaction, fc.nat(80), (tx, before) => {
         const bytes = Buffer.concat([Buffer.alloc(before, 7), encodeTransaction(tx), Buffer.alloc(9, 8)]);
         const read = readTransaction(new ByteReader(bytes, before));
@@ -109,8 +109,8 @@ describe("transactions", () => {
     );
   });
 
-  test("from random bytes are either malformed or encode to the same bytes again", () => {
-    fc.assert(
+  test("from random bytes are either malformed or encode to the same bytes again", async () => {
+    await fc.assert(
       fc.property(bytes(400), (data) => {
         const tx = orMalformed(() => decodeTransaction(data));
         if (tx !== undefined) expect(encodeTransaction({ ...tx })).toEqual(data);
@@ -119,9 +119,9 @@ describe("transactions", () => {
     );
   });
 
-  test("with corrupted bytes are either malformed or encode to the same bytes again", () => {
+  test("with corrupted bytes are either malformed or encode to the same bytes again", async () => {
     const whole = transaction.chain((tx) => damaged(encodeTransaction(tx)));
-    fc.assert(
+    await fc.assert(
       fc.property(whole, (data) => {
         const tx = orMalformed(() => decodeTransaction(data));
         // Without inputs, a transaction can have a form that is read but never written: one with a flag of zero.
@@ -160,8 +160,8 @@ describe("transactions", () => {
 describe("blocks", () => {
   const block = fc.record({ header, transactions: fc.array(transaction, { maxLength: 4 }) });
 
-  test("survive a round trip", () => {
-    fc.assert(
+  test("survive a round trip", async () => {
+    await fc.assert(
       fc.property(block, (one) => {
         const encoded = encodeBlock(one);
         expect(decodeBlock(encoded)).toEqual(one);
@@ -172,9 +172,9 @@ describe("blocks", () => {
     );
   });
 
-  test("with corrupted bytes either decode or are reported as malformed", () => {
+  test("with corrupted bytes either decode or are reported as malformed", async () => {
     const genesis = encodeBlock(regtest.genesis);
-    fc.assert(
+    await fc.assert(
       fc.property(damaged(genesis), (data) => {
         orMalformed(() => decodeBlock(data));
       }),
@@ -193,8 +193,8 @@ describe("blocks", () => {
 });
 
 describe("integers and hashes", () => {
-  test("CompactSize and 64-bit integers survive a round trip", () => {
-    fc.assert(
+  test("CompactSize and 64-bit integers survive a round trip", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 0x02000000 }),
         fc.maxSafeInteger(),
@@ -215,8 +215,8 @@ describe("integers and hashes", () => {
     },
   );
 
-  test("hashes survive a round trip through hex text and map keys", () => {
-    fc.assert(
+  test("hashes survive a round trip through hex text and map keys", async () => {
+    await fc.assert(
       fc.property(hash, (value) => {
         expect(hashFromText(hashText(value))).toEqual(value);
         expect(hashFromKey(hashKey(value))).toEqual(value);

@@ -70,9 +70,9 @@ describe("a random script", () => {
   test.each([
     ["with signatures that all pass", accepting],
     ["with real checks", real],
-  ])("%s terminates with a result", (_, checker) => {
+  ])("%s terminates with a result", async (_, checker) => {
     const verdicts = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(input, flags, (one, bits) => {
         const verdict = verifyScript(one, bits, checker) ?? "OK";
         expect(verdict).toMatch(/^[A-Z_0-9]+$/);
@@ -84,8 +84,8 @@ describe("a random script", () => {
     expect(verdicts.size).toBeGreaterThan(8);
   });
 
-  test("that fails under some flags also fails under more flags", () => {
-    fc.assert(
+  test("that fails under some flags also fails under more flags", async () => {
+    await fc.assert(
       fc.property(input, flags, flags, (one, some, others) => {
         const all = some | others | (some & scriptFlag.WITNESS ? scriptFlag.P2SH : 0);
         const failed = verifyScript(one, trimFlags(some), accepting) !== undefined;
@@ -95,11 +95,11 @@ describe("a random script", () => {
     );
   });
 
-  test("in a tapscript terminates with a result", () => {
+  test("in a tapscript terminates with a result", async () => {
     const control = Buffer.concat([Buffer.from([0xc0]), Buffer.alloc(32, 1)]);
     const spent = Buffer.concat([Buffer.from([0x51, 32]), Buffer.alloc(32, 2)]);
     const verdicts = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(bytes(70), { maxLength: 4 }), script, flags, (items, leaf, bits) => {
         const witness = [...items, leaf, control];
         verdicts.add(verifyScript({ script: Buffer.alloc(0), witness, spent }, bits | 0x20801, accepting) ?? "OK");
@@ -111,8 +111,8 @@ describe("a random script", () => {
 });
 
 describe("script parsers and encoders", () => {
-  test("handle arbitrary bytes without throwing", () => {
-    fc.assert(
+  test("handle arbitrary bytes without throwing", async () => {
+    await fc.assert(
       fc.property(bytes(600), bytes(4), (data, part) => {
         isPushOnly(data);
         expect(sigOpCount(data, true)).toBeLessThanOrEqual(data.length * 20);
@@ -123,8 +123,8 @@ describe("script parsers and encoders", () => {
     );
   });
 
-  test("encode data as a minimal push that parses back", () => {
-    fc.assert(
+  test("encode data as a minimal push that parses back", async () => {
+    await fc.assert(
       fc.property(fc.oneof(bytes(80), bytes(600), fc.constant(Buffer.alloc(70_000))), (data) => {
         const cursor = new ScriptCursor(pushOf(data));
         expect(cursor.next()).toBe(true);
@@ -135,8 +135,8 @@ describe("script parsers and encoders", () => {
     );
   });
 
-  test("round-trip script numbers in minimal encoding", () => {
-    fc.assert(
+  test("round-trip script numbers in minimal encoding", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -(2 ** 39) + 1, max: 2 ** 39 - 1 }), (value) => {
         const encoded = encodeNumber(value);
         expect(decodeNumber(encoded)).toBe(value);
@@ -148,8 +148,8 @@ describe("script parsers and encoders", () => {
 });
 
 describe("signatures", () => {
-  test("of any bytes are parsed or refused, without a crash", () => {
-    fc.assert(
+  test("of any bytes are parsed or refused, without a crash", async () => {
+    await fc.assert(
       fc.property(bytes(80), (data) => {
         const compact = parseDerLax(data);
         expect(compact === undefined || compact.length === 64).toBe(true);
@@ -159,14 +159,14 @@ describe("signatures", () => {
     );
   });
 
-  test("in strict DER parse to their r and s", () => {
+  test("in strict DER parse to their r and s", async () => {
     const integer = fc.uint8Array({ minLength: 1, maxLength: 32 }).filter((digits) => digits[0] !== 0);
     const der = (digits: Uint8Array): Buffer => {
       const positive = (digits[0] as number) & 0x80 ? Buffer.concat([Buffer.from([0]), digits]) : Buffer.from(digits);
       return Buffer.concat([Buffer.from([2, positive.length]), positive]);
     };
     const padded = (digits: Uint8Array): Buffer => Buffer.concat([Buffer.alloc(32 - digits.length), digits]);
-    fc.assert(
+    await fc.assert(
       fc.property(integer, integer, (r, s) => {
         // Skip numbers of the curve's order and above: they begin with four bytes of 255.
         fc.pre(!(r.length === 32 && r[0] === 255) && !(s.length === 32 && s[0] === 255));

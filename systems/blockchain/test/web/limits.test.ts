@@ -19,9 +19,9 @@ global_bucket = { tokens_count = 20, add_tokens_every = 6 }
 `;
 
 describe("a token bucket", () => {
-  it("behaves like a counter that gains a token per interval", () => {
+  it("behaves like a counter that gains a token per interval", async () => {
     const schedule = fc.array(fc.integer({ min: 0, max: 5000 }), { maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5 }),
         fc.integer({ min: 1, max: 2000 }),

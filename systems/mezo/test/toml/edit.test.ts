@@ -48,11 +48,11 @@ describe("setting a TOML value", () => {
     );
   });
 
-  it("works for every key of every file, with any text", () => {
+  it("works for every key of every file, with any text", async () => {
     const keys = FILE_NAMES.flatMap((name) => Object.keys(FILES[name]).map((key) => [name, key] as const));
     const strings = [...allSpecs()].filter(([, row]) => typeof row.default === "string").length;
     expect(strings).toBeGreaterThan(50);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...keys), awkward, ([name, key], value) => {
         expect(flatKeys(withValue(fileText(name), key, value, name), name).get(key)).toBe(value);
       }),

@@ -42,7 +42,7 @@ const blocks = fc
 describe("the block data published on Bitcoin", () => {
   it("survives a round trip", async () => {
     const isKept = async (given) => void expect(await decodePayload(await payloadOf(given))).toEqual(given);
-    await fc.assert(fc.asyncProperty(blocks, isKept), { numRuns: 40 });
+    await fc.assert(fc.property(blocks, isKept), { numRuns: 40 });
   });
 
   it("is decoded or cleanly refused, however it is corrupted before or after compression", async () => {
@@ -55,7 +55,7 @@ describe("the block data published on Bitcoin", () => {
       const read = decodePayload(isInside ? packed(target) : target);
       outcomes.add(await read.then(() => "read").catch(({ code, cause }) => `${code} ${cause instanceof TypeError}`));
     };
-    await fc.assert(fc.asyncProperty(blocks, damage, fc.boolean(), survives), { numRuns: 150 });
+    await fc.assert(fc.property(blocks, damage, fc.boolean(), survives), { numRuns: 150 });
     expect([...outcomes].sort()).toEqual(["invalid false", "read"]);
   });
 

@@ -47,15 +47,17 @@ it.each([
   expect(whyIgnored(signed(fields), 7n)).toEqual(objection && expect.stringContaining(objection));
 });
 
-it("a forced transaction survives a round trip through its Bitcoin script", () => {
+it("a forced transaction survives a round trip through its Bitcoin script", async () => {
   const holds = (raw) => void expect(forcedIn(witnessOf(forcedScript(raw, KEY)))).toEqual(raw);
-  fc.assert(fc.property(fc.uint8Array({ minLength: 100, maxLength: 2_000, size: "max" }), holds), { numRuns: 30 });
+  await fc.assert(fc.property(fc.uint8Array({ minLength: 100, maxLength: 2_000, size: "max" }), holds), {
+    numRuns: 30,
+  });
 });
 
-it("parsing forced transactions from arbitrary Bitcoin data never throws", () => {
+it("parsing forced transactions from arbitrary Bitcoin data never throws", async () => {
   const script = forcedScript(signed(), KEY);
   const change = fc.tuple(fc.nat(script.length - 1), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 3 }), (changes) => {
       const raw = forcedIn(witnessOf(changes.reduce((bytes, [at, byte]) => bytes.with(at, byte), script)));
       expect(["string", "undefined"]).toContain(typeof whyIgnored(raw ?? EMPTY, 7n));

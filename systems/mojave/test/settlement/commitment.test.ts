@@ -46,10 +46,10 @@ describe("a commitment", () => {
     expect(revealed(commitmentScript(spanWith({ data: key, ...part }, others), publicKey, key))).toBeUndefined();
   });
 
-  it("has no valid signer once any byte has changed", () => {
+  it("has no valid signer once any byte has changed", async () => {
     const forms = [{ chainId: 1729n, batch: batchAt(7n), proof: key }, spanWith({ data: key })];
     const scripts = fc.constantFrom(...forms.map((form) => commitmentScript(form, publicKey, key)));
-    fc.assert(
+    await fc.assert(
       fc.property(scripts, fc.nat(), fc.integer({ min: 1, max: 255 }), (script, at, change) => {
         const changed = Uint8Array.from(script);
         changed[at % script.length] ^= change;
@@ -59,8 +59,8 @@ describe("a commitment", () => {
     );
   });
 
-  it("is not found in unrelated scripts", () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (script) => revealed(script) === undefined));
+  it("is not found in unrelated scripts", async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (script) => revealed(script) === undefined));
     expect(revealed(Buffer.from("mojave"))).toBeUndefined();
     expect(commitmentIn([])).toBeUndefined();
   });

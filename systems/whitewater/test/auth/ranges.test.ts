@@ -33,8 +33,8 @@ function isAllowed(run) {
   }
 }
 
-it("a range is allowed exactly if every key in it is covered by some permission", () => {
-  fc.assert(
+it("a range is allowed exactly if every key in it is covered by some permission", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(permission, { maxLength: 4 }), { maxLength: 3 }), range, (roles, asked) => {
       const accounts = new Accounts();
       accounts.isEnabled = true;

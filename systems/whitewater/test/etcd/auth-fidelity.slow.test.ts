@@ -138,7 +138,7 @@ describe.skipIf(etcd === undefined || etcdctl === undefined)("users and roles, c
 
   it("any sequence of requests, from any user, gets the same answers as from etcd", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60, size: "max" }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 20, maxLength: 60, size: "max" }), async (steps) => {
         await begin();
         const passwords = new Map<string, string>();
         for (const [path, name, body] of steps) {

@@ -207,7 +207,7 @@ describe("the gateway", () => {
       ...[...gatewayPaths.keys()].filter((path) => /^kv|^cluster\/member\/list|^maintenance\/alarm/.test(path)),
     );
     await fc.assert(
-      fc.asyncProperty(path, fc.oneof(json, mutated), async (path, body) => {
+      fc.property(path, fc.oneof(json, mutated), async (path, body) => {
         const { status, text } = await say(ours.port, `/v3/${path}`, body);
         expect(status).toBeLessThan(500);
         JSON.parse(text);

@@ -83,7 +83,7 @@ const action = fc.oneof(
 describe("watches", () => {
   it("see exactly what happened in their range, in order, however slow their readers are", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(action, { minLength: 10, maxLength: 80, size: "max" }), async (actions) => {
+      fc.property(fc.array(action, { minLength: 10, maxLength: 80, size: "max" }), async (actions) => {
         const { kv } = localKv();
         const all = new Reader(kv, { key: "\0", rangeEnd: "\0" });
         const readers: { reader: Reader; covers: (event: WatchEvent) => boolean }[] = [];

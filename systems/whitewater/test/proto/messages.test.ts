@@ -87,9 +87,9 @@ const number = fc.oneof(fc.maxSafeInteger(), fc.integer(), fc.nat(300));
 describe("the codec", () => {
   const putType = ours["etcdserverpb.PutRequest"] as Type;
 
-  it("writes what another codec reads, and reads what another writes", () => {
+  it("writes what another codec reads, and reads what another writes", async () => {
     const put = fc.record({ key: keyText, value: byte, lease: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }) });
-    fc.assert(
+    await fc.assert(
       fc.property(put, fc.boolean(), (draft, prevKv) => {
         const encoded = kv.putRequest.encode({ ...draft, prevKv });
         const other = putType.deserialize(encoded) as { key: Buffer; value: Buffer; lease: { toString(): string } };
@@ -106,9 +106,9 @@ describe("the codec", () => {
     );
   });
 
-  it("keeps nested and repeated messages", () => {
+  it("keeps nested and repeated messages", async () => {
     const row = fc.record({ key: keyText, modRevision: number, value: byte, version: fc.nat() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(row, { maxLength: 8 }), number, fc.boolean(), (kvs, revision, more) => {
         const encoded = kv.rangeResponse.encode({ header: { revision, clusterId: 2n ** 64n - 1n }, kvs, more });
         const back = kv.rangeResponse.decode(encoded);
@@ -127,8 +127,8 @@ describe("the codec", () => {
     expect(kv.putRequest.decode(kv.putRequest.encode({ key: "b" })).key).toBe("b");
   });
 
-  it("decodes random bytes to a message or throws a typed error", () => {
-    fc.assert(
+  it("decodes random bytes to a message or throws a typed error", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.constantFrom(...tables), (bytes, table) => {
         try {
           table.decode(bytes);

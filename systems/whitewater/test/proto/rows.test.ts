@@ -16,17 +16,17 @@ const row = fc.record({
   lease: fc.oneof(fc.constant(0n), fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })),
 });
 
-it("encodeRows gives the same bytes as the general encoder for any list of keys", () => {
-  fc.assert(
+it("encodeRows gives the same bytes as the general encoder for any list of keys", async () => {
+  await fc.assert(
     fc.property(fc.array(row), (kvs) => {
       expect(encodeRows(2, kvs).toString("hex")).toBe(rangeResponse.encode({ kvs }).toString("hex"));
     }),
   );
 });
 
-it("versionFrame gives the same bytes as the general encoder for any list of revisions", () => {
+it("versionFrame gives the same bytes as the general encoder for any list of revisions", async () => {
   const version = fc.tuple(row, fc.oneof(revision, fc.constant(-1))).map(([kv, sub]) => ({ ...kv, sub }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom("versions", "stagedVersions"), fc.array(version, { maxLength: 4 }), (list, rows) => {
       expect(versionFrame(list, rows).toString("hex")).toBe(frame.encode({ [list]: rows }).toString("hex"));
     }),
