@@ -16,7 +16,7 @@ export const SHARED_LIBRARIES = [
   "croner",
 ];
 const LEFT_OUT =
-  /^(@aws-sdk\/|@smithy\/|@kubernetes\/client-node$|@node-rs\/|lmdb$|fs-native-extensions$|listr2$|bufferutil$|utf-8-validate$|simulated:)/;
+  /^(@aws-sdk\/|@smithy\/|@kubernetes\/client-node$|@node-rs\/|lmdb$|fs-native-extensions$|listr2$|undici$|bufferutil$|utf-8-validate$|simulated:)/;
 /** For each store that is opened, this reservation would cost a full garbage collection of all simulated processes. */
 const SMALLER_BUFFERS: readonly Edit[] = [
   ["systems/kvstore/dist/store/writer/staging-buffer.js", "34 * 1024 * 1024", "64 * 1024"],

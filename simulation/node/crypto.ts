@@ -1,5 +1,5 @@
 /** `node:crypto` and Web Crypto, with seeded randomness and without the thread pool. The algorithms are the real ones. */
-import real, { type BinaryLike, type KeyObject } from "node:crypto";
+import real, { type BinaryLike } from "node:crypto";
 import { Machine } from "../machine/machine.ts";
 import { elapse } from "./timers.ts";
 
@@ -27,15 +27,17 @@ function remembered(key: string, compute: () => Buffer): Buffer {
 }
 
 const X25519 = { kty: "OKP", crv: "X25519" };
+/** As a JWK, a private key would need its public key too. */
+const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 
 /** What the library of age uses. A key is its 32 bytes, in base64. */
 const subtle = {
   importKey: async (_format: string, bytes: Uint8Array) => Buffer.from(bytes.subarray(-32)).toString("base64url"),
   async deriveBits({ public: x }: { public: string }, d: string): Promise<Buffer> {
     return remembered(`${x} ${d}`, () => {
-      const privateKey: KeyObject = real.createPrivateKey({ format: "jwk", key: { ...X25519, d, x } });
+      const key = Buffer.concat([PKCS8_PREFIX, Buffer.from(d, "base64url")]);
       return real.diffieHellman({
-        privateKey,
+        privateKey: real.createPrivateKey({ format: "der", type: "pkcs8", key }),
         publicKey: real.createPublicKey({ format: "jwk", key: { ...X25519, x } }),
       });
     });
