@@ -223,6 +223,14 @@ describe("the checkout", () => {
     expect(tests.filter(isFloating)).toEqual([]);
   });
 
+  it("counts a process's open readers only in tests that have the process to themselves", () => {
+    const counting = globSync("{packages,systems}/*/test/**/*.test.ts", { cwd: root }).filter((path) =>
+      readFileSync(join(root, path), "utf8").includes("readerStats("),
+    );
+    expect(counting.length).toBeGreaterThan(0);
+    expect(counting.filter((path) => !/\.(isolated|long)\.test\.ts$/.test(path))).toEqual([]);
+  });
+
   it("builds every package that it has", () => {
     const { references } = JSON.parse(readFileSync(join(root, "tsconfig.json"), "utf8"));
     const built = references.map(({ path }: { path: string }) => path).sort();
