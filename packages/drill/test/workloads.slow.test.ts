@@ -149,7 +149,16 @@ it.runIf(program("etcd") && program("etcdctl")).concurrent(
   "etcd passes with all but renewals covered, and keeps no lease",
   async ({ onTestFinished }) => {
     const port = await serve(onTestFinished, "etcd");
-    const report = await start("etcd", port).reportAfter([
+    const { answered, failed, reportAfter } = start("etcd", port);
+    // Old versions of etcd have bugs in these. The first try of each ends its round, which then covers nothing.
+    const mayEndRound = [
+      "watches progress",
+      "compactions Watch from a compacted deletion",
+      ...["progress requests", "slow watcher", "slow watcher through a compaction"].map((op) => `connections ${op}`),
+    ];
+    await until(() => mayEndRound.every((op) => answered.has(op) || failed.has(op)), mayEndRound.join(", "), 150_000);
+    const report = await reportAfter([
+      "connections waiters for a lock",
       "watches watch",
       "watches delete",
       "locks release",
