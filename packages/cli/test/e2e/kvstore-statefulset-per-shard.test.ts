@@ -59,6 +59,9 @@ describe.runIf(program("helm") && program("kubectl"))("kvstore with a StatefulSe
     expect(await coracle.ok(`${helm("sharding.shards=1")} ${force}`)).toContain("upgrade again");
     expect(await statefulSets()).toBe("queue queue-shard-1");
     await balancedOn(1);
+    // Until the guard has seen that too, Helm spares the StatefulSet, and leaves its removal to the guard.
+    const annotations = () => kubectl("get statefulset queue-shard-1 -o jsonpath='{.metadata.annotations}'");
+    await poll(annotations, (text) => !text.includes("helm.sh/resource-policy"));
     await coracle.ok(helm("sharding.shards=1"));
     expect(await statefulSets()).toBe("queue");
     expect(await kvstore("read a")).toBe("before\n");
