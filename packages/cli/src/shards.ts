@@ -30,11 +30,13 @@ export function shardLines(report: ShardsReport): string[] {
   ];
 }
 
-export function shardsState({ layout, isBalanced, slotsLeft, slotsUnavailable, shards }: ShardsReport): string {
+export function shardsState(report: ShardsReport): string {
+  const { layout, isBalanced, minReplicas, slotsLeft, slotsUnavailable, shards } = report;
   if (!layout) return "none yet";
   if (slotsUnavailable > 0) return `${layout.shards} wanted, ${slotsUnavailable} slots unavailable`;
   if (slotsLeft > 0) return `${layout.shards} wanted, ${slotsLeft} slots to move`;
-  if (!isBalanced) return `${layout.shards} wanted, settling`;
+  // Helm and the guards keep the surplus pods until the Lease has the lower number.
+  if (!isBalanced || minReplicas > layout.shards * layout.membersPerShard) return `${layout.shards} wanted, settling`;
   const hasSpare = shards.some(({ shard, readyMembers }) => shard >= layout.shards && readyMembers > 0);
   return `${layout.shards}, balanced${hasSpare ? "; the pods of the others can be scaled away" : ""}`;
 }

@@ -11,6 +11,7 @@ import { firstSetOf, shardOfPod } from "../src/node/sharding/pod-names.ts";
 import { PodTopology } from "../src/node/sharding/pod-topology.ts";
 import { reportOf } from "../src/node/sharding/report.ts";
 import { parseShardSettings } from "../src/node/sharding/shard-settings.ts";
+import { ShardSupervisor } from "../src/node/sharding/supervisor.ts";
 import type { ReshardProgress } from "../src/shards/types.ts";
 import { SHARDS_VERSION } from "../src/store/versions.ts";
 
@@ -242,7 +243,7 @@ it("a shard problem is logged once if it persists, and not at all if it is trans
 });
 
 describe("the topology", () => {
-  function topologyOf(first: readonly Partial<Peer>[]) {
+  function topologyOf(first: readonly Partial<Peer>[], shard = 0) {
     const listeners: (() => void)[] = [];
     let peers: Peer[] = [];
     const show = (all: readonly Partial<Peer>[]): void => {
@@ -256,7 +257,7 @@ describe("the topology", () => {
     };
     const topology = new PodTopology({
       set: "kv",
-      shard: 0,
+      shard,
       layout: undefined,
       pods: { peers: () => peers, subscribe },
       clientPort: 5555,
@@ -281,6 +282,17 @@ describe("the topology", () => {
     expect(peerIds()).toEqual(pods(0, 1));
     topology.onOwnLease(undefined);
     expect(topology.wanted()).toBe(2);
+  });
+
+  it("has an emptied shard report the minimum replica count of shard 0's Lease, not of its own", () => {
+    const { topology } = topologyOf([{}, {}], 1);
+    const shards = { progress: () => ({ wanted: 1, isBalanced: true, shards: [] }) };
+    const supervisor = new ShardSupervisor({ set: "kv", settings: {}, topology, election: {}, shards });
+    const reported = (recorded: number) => {
+      topology.onShardZeroLease(annotationsOf({ membersPerShard: 1, shards: 1 }, recorded));
+      return supervisor.report().minReplicas;
+    };
+    expect([reported(2), reported(1)]).toEqual([2, 1]);
   });
 
   it("does not mistake a user's label `shard` for `coracle.dev/shard`", () => {

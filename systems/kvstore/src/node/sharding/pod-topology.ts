@@ -32,7 +32,7 @@ export class PodTopology implements Topology {
   #ownLease: Pick<LeaseRecord, "holder" | "annotations"> | undefined;
   #groups: readonly ShardGroup[] = [];
   #peers: readonly Peer[] = [];
-  #minReplicas = 0;
+  #minReplicas: number | undefined;
   #lastStateJson = "";
 
   constructor(options: PodTopologyOptions) {
@@ -48,6 +48,11 @@ export class PodTopology implements Topology {
     return this.#layout;
   }
 
+  /** The last number that shard 0's Lease was seen with. */
+  get minReplicas(): number | undefined {
+    return this.#minReplicas;
+  }
+
   /** The members with which this one replicates. */
   readonly peers: PeerDirectory = { peers: () => this.#peers, subscribe: (listener) => this.subscribe(listener) };
 
@@ -57,7 +62,7 @@ export class PodTopology implements Topology {
 
   needed(): number {
     const { shards = 1, membersPerShard = Infinity } = this.#layout ?? {};
-    return Math.max(shards, Math.ceil(this.#minReplicas / membersPerShard));
+    return Math.max(shards, Math.ceil((this.#minReplicas ?? 0) / membersPerShard));
   }
 
   groups(): readonly ShardGroup[] {

@@ -77,14 +77,14 @@ export class ShardSupervisor {
     const { set, topology, election } = this.#options;
     const { layout } = topology;
     const [settings, progress] = [readShardSettings(this.#options.settings), this.#progress()];
-    const recorded = minReplicasIn(election.observed?.annotations);
+    const recorded = topology.shard === 0 ? minReplicasIn(election.observed?.annotations) : topology.minReplicas;
     return reportOf({
       set,
       settings,
       layout,
       isCoordinator: this.#isCoordinator,
       waitsFor: this.#isCoordinator ? this.#nextLayout(settings).waitsFor : undefined,
-      // Never less than the Lease says, so that nobody is told to remove pods before that number has fallen.
+      // Never less than shard 0's Lease says, so that nobody is told to remove pods before that number has fallen.
       minReplicas: layout ? Math.max(recorded ?? 0, neededReplicas(layout, recorded, progress) ?? 0) : 0,
       groups: topology.groups(),
       progress,
