@@ -32,7 +32,7 @@ export const CORE = [
 
 /** A run may take eight times as long as `npm test`, and 35 minutes. These leave room for estimates that are too low. */
 const BUDGET_FACTOR = 7.25;
-const MAX_BUDGET_SECONDS = 32 * 60;
+const MAX_BUDGET_SECONDS = 34 * 60;
 /** An urgent file is treated as if it had waited this many runs longer. Always going first would starve the others. */
 const HEAD_START_RUNS = 2;
 /** A round is planned for this share of the time that is left, so that the next can correct its estimates. */
