@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { tempDir } from "@coracle/testing";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { compiledUrl, JobThread, superviseThread } from "../src/threads/index.ts";
 
 /** Sends its first message if it has one. Then it runs each message as code, and answers with the value. */
@@ -7,6 +8,8 @@ const PROGRAM = `const { parentPort, workerData } = require("node:worker_threads
 if (workerData) parentPort.postMessage(workerData);
 parentPort.on("message", (code) => code === "stop" ? process.exit() : parentPort.postMessage(eval(code)));`;
 const start = (workerData?: object) => new Worker(PROGRAM, { eval: true, workerData });
+
+const dir = tempDir(beforeEach, afterEach);
 
 function fakeIntervals(): void {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
@@ -35,6 +38,26 @@ it("a retired thread finishes its job, and the next job gets another", async () 
   expect([await underWay, await thread.call(count)]).toEqual([2, 1]);
   thread.retire();
   expect(await thread.call(count)).toBe(1);
+});
+
+it("a thread that still calls LMDB after its answer is ended without aborting the process", async () => {
+  const program = `const { parentPort, workerData } = require("node:worker_threads");
+  const table = require("lmdb").open({ path: workerData });
+  require("@coracle/base/threads").serveJobs(() => {
+    [...table.getKeys()];
+    const cursor = table.db.availableCursor;
+    cursor.close();
+    parentPort.postMessage("answer");
+    for (const endsAt = Date.now() + 100; Date.now() < endsAt;) for (let n = 0; n < 1000; n++) cursor.close();
+  });`;
+  const exitCodes = [];
+  const start = () => new Worker(program, { eval: true, workerData: dir }).on("exit", (code) => exitCodes.push(code));
+  const thread = new JobThread(start, { exitsItself: true });
+  for (let n = 0; n < 3; n++) {
+    expect(await thread.call("job")).toBe("answer");
+    await thread.end();
+  }
+  expect(exitCodes).toEqual([0, 0, 0]);
 });
 
 it("the watchdog aborts a job that hangs, but not a slow one that makes progress", async () => {

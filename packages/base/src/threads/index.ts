@@ -6,4 +6,5 @@ export { heapLimits } from "./heap-limits.ts";
 export { JobThread } from "./job-thread.ts";
 export { LastKnown } from "./last-known.ts";
 export { nextMessage, type Watchdog } from "./next-message.ts";
+export { exitThread, serveJobs } from "./self-exit.ts";
 export { superviseThread, type ThreadFailure } from "./supervise.ts";

@@ -10,6 +10,11 @@ export interface CopyFileOptions extends CopyOptions {
   readonly file: string;
 }
 
+export interface CopyThreadData extends CopyFileOptions {
+  /** A shared flag, set to 1 to cancel. The thread uses LMDB, so it must not be terminated. */
+  readonly stop: Int32Array;
+}
+
 const threadUrl = compiledUrl("./copy-worker.js", import.meta.url);
 
 /**
@@ -18,10 +23,12 @@ const threadUrl = compiledUrl("./copy-worker.js", import.meta.url);
  * settles.
  */
 export async function writeCopy(options: CopyFileOptions, signal?: AbortSignal): Promise<BlockId> {
-  const worker = new Worker(threadUrl, { workerData: options });
+  const stop = new Int32Array(new SharedArrayBuffer(4));
+  const worker = new Worker(threadUrl, { workerData: { ...options, stop } satisfies CopyThreadData });
+  const exited = new Promise((resolve) => worker.once("exit", resolve));
   const copied = await nextMessage<BlockId>(worker, { signal });
-  // The thread would not end by itself, because it has the chain's files open.
-  await worker.terminate();
+  Atomics.store(stop, 0, 1);
+  await exited;
   if (!(copied instanceof Error)) return copied;
   throw new EvmError("disk", `The chain was not copied to ${options.file}: ${copied.message}`, { cause: copied });
 }

@@ -45,7 +45,8 @@ export class WitnessThread {
   #answeredAt = Number.NEGATIVE_INFINITY;
 
   constructor({ dir, config }: WitnessChain) {
-    this.#thread = new JobThread(() => new Worker(threadUrl, { workerData: { dir, config } }), { idleMs: IDLE_MS });
+    const start = () => new Worker(threadUrl, { workerData: { dir, config } });
+    this.#thread = new JobThread(start, { idleMs: IDLE_MS, exitsItself: true });
   }
 
   /** Like `witnessOf`. Calls take turns. */

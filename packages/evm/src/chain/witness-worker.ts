@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
+import { serveJobs } from "@coracle/base/threads";
 import { EvmError } from "../errors.ts";
 import { ForkSchedule } from "../forks/schedule.ts";
 import { loadFastCurves } from "../precompiles/fast.ts";
@@ -48,6 +49,4 @@ async function answer({ maxBytes = MAX_BYTES, rebuild, stop, ...range }: Witness
   }
 }
 
-void loadFastCurves().then(() =>
-  parentPort?.on("message", async (job: WitnessJob) => parentPort?.postMessage(await answer(job))),
-);
+void loadFastCurves().then(() => serveJobs(async (job: WitnessJob) => parentPort?.postMessage(await answer(job))));

@@ -1,4 +1,4 @@
-import { createReadStream, statSync } from "node:fs";
+import { createReadStream, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as timerTurn } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -117,6 +117,12 @@ it("a worker thread copies the newest blocks and the state while the chain grows
   await expect(searchLogs(reader, { ...query, fromBlock: { number: 0n } }, limits)).rejects.toMatchObject(pruned);
   expect(await searchLogs(reader, { ...query, fromBlock: { tag: "earliest" } }, limits)).toEqual([]);
   expect(requireHeader(reader, blockId.read("earliest")).value.number).toBe(number - 2n);
+});
+
+it("a copy on a worker thread that is aborted leaves no file", async () => {
+  const writing = writeCopy({ dir: home.path, file: join(place.path, "file") }, AbortSignal.abort());
+  await expect(writing).rejects.toMatchObject({ code: "disk", message: expect.stringContaining("aborted") });
+  expect(readdirSync(place.path)).toEqual([]);
 });
 
 describe("an invalid copy of a chain", () => {

@@ -4,6 +4,7 @@
  */
 
 import { parentPort, workerData } from "node:worker_threads";
+import { serveJobs } from "@coracle/base/threads";
 import { MAX_REPLY_BYTES, type Reply, ReplyError, TOO_LARGE_A_REPLY } from "../reply.ts";
 import { writePlain, writeReply } from "../resp/encode.ts";
 import { OutputBuffer } from "../resp/output.ts";
@@ -23,7 +24,7 @@ const { dir, limits } = workerData as ThreadData;
 lowerThreadPriority();
 const lmdb = openLmdb(dir);
 
-parentPort?.on("message", async (job: ReadJob) => {
+serveJobs(async (job: ReadJob) => {
   const answer = await runJob(job);
   parentPort?.postMessage(answer, answer.bytes ? [answer.bytes.buffer] : []);
 });

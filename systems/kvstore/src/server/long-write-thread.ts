@@ -5,6 +5,7 @@
  */
 
 import { parentPort, workerData } from "node:worker_threads";
+import { serveJobs } from "@coracle/base/threads";
 import { KvStoreError } from "../errors.ts";
 import { EncodedReply, type Reply, replyBytes } from "../reply.ts";
 import type { RespVersion } from "../resp/encode.ts";
@@ -36,7 +37,7 @@ const reportProgress = (): void => void Atomics.add(progress, 0, 1);
 reportProgress();
 const lmdb = openLmdb(dir);
 
-parentPort?.on("message", async (job: WriteJob) => {
+serveJobs(async (job: WriteJob) => {
   const answer = await runJob(job);
   if ("failure" in answer) return parentPort?.postMessage(answer);
   const { changes, notifications } = answer;

@@ -34,7 +34,7 @@ export type QueryAnswer = { readonly text: string } | { readonly error: ReturnTy
 export class QueryThread {
   readonly #source: BackendSource;
   readonly #limits: RpcLimits;
-  readonly #thread = new JobThread<Query, QueryAnswer>(() => this.#start(), { idleMs: IDLE_MS });
+  readonly #thread = new JobThread<Query, QueryAnswer>(() => this.#start(), { idleMs: IDLE_MS, exitsItself: true });
   readonly #serially = createSerialQueue();
   #waiting = 0;
   #isClosed = false;

@@ -1,5 +1,6 @@
 /** The thread that `QueryThread` starts. */
 import { parentPort, workerData } from "node:worker_threads";
+import { serveJobs } from "@coracle/base/threads";
 import type { Backend } from "../../backend.ts";
 import { type Context, openContext } from "../context.ts";
 import { errorBody } from "../errors.ts";
@@ -22,7 +23,7 @@ async function answer(context: Context, { method, params }: Query): Promise<Quer
 async function serve(): Promise<void> {
   const { createBackend } = (await import(module)) as { createBackend(data: unknown): Promise<Backend> | Backend };
   const context = openContext(await createBackend(data), limits);
-  parentPort?.on("message", async (query: Query) => parentPort?.postMessage(await answer(context, query)));
+  serveJobs(async (query: Query) => parentPort?.postMessage(await answer(context, query)));
 }
 
 void serve();

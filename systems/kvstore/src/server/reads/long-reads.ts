@@ -87,7 +87,7 @@ export class LongReads {
         resourceLimits: heapLimits(Math.max(MIN_HEAP_MIB, (2 * limits.maxBytes) / 2 ** 20)),
         execArgv: [],
       });
-    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
+    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS, exitsItself: true });
     store.onFileReplaced(() => this.#thread.retire());
   }
 

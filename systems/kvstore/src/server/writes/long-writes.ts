@@ -97,7 +97,7 @@ export class LongWrites implements LongEntryPreparer {
         execArgv: [],
       });
     };
-    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS });
+    this.#thread = new JobThread(start, { idleMs: THREAD_IDLE_MS, exitsItself: true });
     store.onFileReplaced(() => this.#thread.retire());
   }
 
