@@ -6,6 +6,7 @@ import { FAULTS } from "../bench/lifetime/steps/life.ts";
 import { bundlePrograms } from "./bundle.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Order, Result } from "./operator.ts";
+import { Pairs } from "./pairs.ts";
 import { shrink } from "./shrink.ts";
 import { openWorld } from "./world.ts";
 
@@ -85,41 +86,38 @@ async function explain(seed: number, found: Awaited<ReturnType<typeof play>>): P
   process.exitCode = FOUND;
 }
 
-function save(seed: number, transcript: string): void {
-  const file = join(out, `simulation-${options.mutant ?? system}-${seed}.log`);
+/** Returns the file's path. */
+function write(name: string, text: string): string {
+  const file = join(out, `simulation-${options.mutant ?? system}-${name}`);
   mkdirSync(out, { recursive: true });
-  writeFileSync(file, `${transcript}\n`);
-  console.log(`All that commands and pods have printed is in ${file}.`);
+  writeFileSync(file, `${text}\n`);
+  return file;
 }
 
-const [pairs, kinds] = [new Set<string>(), new Set<string>()];
-let steps = 0;
+function save(seed: number, transcript: string): void {
+  console.log(`All that commands and pods have printed is in ${write(`${seed}.log`, transcript)}.`);
+}
+
+const pairs = new Pairs();
+let [steps, coverage] = [0, ""];
 for (let seed = firstSeed; seed < firstSeed + options.seeds || process.uptime() < 60 * (options.minutes ?? 0); seed++) {
   const result = await play(seed);
   const { played, names, finding, trace, virtualMs } = result;
-  steps += played.length;
-  for (const name of names) kinds.add(name);
-  const namesIn = (step = "") => step.split("+").map((action) => action.replace(/[:!].*/, ""));
-  for (const [at, step] of played.slice(1).entries())
-    for (const first of namesIn(played[at])) for (const second of namesIn(step)) pairs.add(`${first} ${second}`);
   const verdict = finding ? "FAULT" : "no fault";
   console.log(
     `seed ${seed}: ${verdict} in ${played.length} steps and ${Math.round(virtualMs / 1000)} simulated s, trace ${trace}`,
   );
+  steps += played.length;
+  pairs.add(played);
+  // After each seed, so that a search that is interrupted has its report too.
+  if (options.minutes !== undefined) {
+    const { summary, text } = pairs.report(names);
+    coverage = `${summary} See ${write(`${firstSeed}-missing-pairs.txt`, text)}.`;
+  }
   if (finding) await explain(seed, result);
   else if (options.minutes === undefined) save(seed, result.transcript);
   if (finding && !options.keepGoing) break;
 }
 
-if (options.minutes !== undefined) {
-  const missing = [...kinds]
-    .flatMap((first) => [...kinds].map((second) => `${first} ${second}`))
-    .filter((pair) => !pairs.has(pair));
-  mkdirSync(out, { recursive: true });
-  writeFileSync(join(out, "simulation-missing-pairs.txt"), `${missing.join("\n")}\n`);
-  console.log(`${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.`);
-  console.log(
-    `Of ${kinds.size ** 2} pairs of steps, ${missing.length} never followed each other: see ${join(out, "simulation-missing-pairs.txt")}.`,
-  );
-}
+if (coverage) console.log(`${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.\n${coverage}`);
 process.exit();

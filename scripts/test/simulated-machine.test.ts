@@ -2,6 +2,7 @@ import { runInThisContext } from "node:vm";
 import { Random } from "@coracle/sim";
 import { expect, it } from "vitest";
 import { Directory, File, losePower } from "../../simulation/machine/files.ts";
+import { Pairs } from "../../simulation/pairs.ts";
 import { shareCode } from "../../simulation/shared-code.ts";
 import { shrink } from "../../simulation/shrink.ts";
 
@@ -68,4 +69,17 @@ process.step = () => { new Plain().add("x"); return next(); };`;
   ]);
   expect(first.Plain).toBe(second.Plain);
   expect(first.all).not.toBe(second.all);
+});
+
+it("the report of a search names the kinds of steps that never followed each other within a run", () => {
+  const pairs = new Pairs();
+  pairs.add(["backup", "old-all:accept,0!kill", "backup+failover"]);
+  pairs.add(["failover", "failover"]);
+  expect(pairs.report(["backup", "failover", "old-all", "reshard"]).text.split("\n")).toEqual([
+    "3 kinds of steps were played. Of their 9 pairs, 5 never occurred.",
+    "Never played: reshard",
+    "Never after backup: backup failover",
+    "Never after failover: backup old-all",
+    "Never after old-all: old-all",
+  ]);
 });
