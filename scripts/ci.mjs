@@ -3,7 +3,7 @@
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { changedPaths, fingerprintOf, headCommit } from "./ci/changes.mjs";
-import { budgetOf, CORE, inTurn, isNightly, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
+import { BUDGET_SECONDS, CORE, inTurn, isNightly, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
 import { addToHistory, readDurations, readHistory, recordDurations } from "./ci/records.mjs";
 import { failureOf, listOf, minutes, tableOf } from "./ci/report.mjs";
 import { runLongTests, STEPS } from "./ci/steps.mjs";
@@ -139,17 +139,16 @@ function queueOfFiles() {
 }
 
 async function runWithinBudget() {
-  const budget = budgetOf(secondsOf("npm test"));
   let queue = queueOfFiles();
   console.log(
-    `\nThe budget is ${minutes(budget)}.\n${listOf("The core, and changed tests", queue.filter(isRequired))}`,
+    `\nThe budget is ${minutes(BUDGET_SECONDS)}.\n${listOf("The core, and changed tests", queue.filter(isRequired))}`,
   );
   do {
-    const round = nextRound(queue, budget - elapsedSeconds());
+    const round = nextRound(queue, BUDGET_SECONDS - elapsedSeconds());
     if (round.length === 0) break;
     await runFiles(round);
     queue = queue.filter(({ path }) => !started.has(path));
-  } while (budget - elapsedSeconds() >= MIN_ROUND_SECONDS);
+  } while (BUDGET_SECONDS - elapsedSeconds() >= MIN_ROUND_SECONDS);
   const waiting = queue.filter((file) => !isNightly(file));
   console.log(`\n${listOf("NOT RUN, and first in the next runs (.ci/run --all runs them)", waiting)}`);
   console.log(listOf("NOT RUN, since they run only with --all", queue.filter(isNightly)));
@@ -158,7 +157,7 @@ async function runWithinBudget() {
 const chosen = chosenFiles();
 if (options["dry-run"]) {
   const queue = chosen ?? queueOfFiles();
-  const round = chosen ?? nextRound(queue, budgetOf(secondsOf("npm test")) - secondsOf("build") - stepsSeconds());
+  const round = chosen ?? nextRound(queue, BUDGET_SECONDS - secondsOf("build") - stepsSeconds());
   const later = queue.filter((file) => !round.includes(file) && !isNightly(file));
   if (chosen) console.log(listOf("Long tests", chosen));
   else {

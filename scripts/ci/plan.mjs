@@ -30,18 +30,14 @@ export const CORE = [
   "scripts/test/whole-store.long.test.ts",
 ];
 
-/** A run may take eight times as long as `npm test`, and 35 minutes. These leave room for estimates that are too low. */
-const BUDGET_FACTOR = 7.25;
-const MAX_BUDGET_SECONDS = 34 * 60;
+/** A run may take 35 minutes. This leaves room for estimates that are too low. */
+export const BUDGET_SECONDS = 34 * 60;
 /** An urgent file is treated as if it had waited this many runs longer. Always going first would starve the others. */
 const HEAD_START_RUNS = 2;
 /** A round is planned for this share of the time that is left, so that the next can correct its estimates. */
 const ROUND_SHARE = 0.8;
-/** Each of these takes over ten minutes, and would delay the turns of hundreds of others. */
+/** Each of these takes five to eleven minutes, and would delay the turns of hundreds of others. */
 const NIGHTLY_FOLDER = "packages/cli/test/e2e/disasters/";
-
-/** @param {number} quickSeconds How long `npm test` takes. */
-export const budgetOf = (quickSeconds) => Math.min(BUDGET_FACTOR * quickSeconds, MAX_BUDGET_SECONDS);
 
 /** @param {TestFile} file */
 export const isRequired = ({ path, isChanged }) => isChanged || CORE.includes(path);

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { root } from "../build/workspaces.mjs";
 
 /**
- * @typedef {object} Durations In seconds, on a slow machine with two cores.
+ * @typedef {object} Durations In seconds, on a machine with two cores.
  * @property {Record<string, number>} steps
  * @property {Record<string, number>} files
  *

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { root } from "@coracle/testing";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { budgetOf, CORE, inTurn, isNightly, nextRound, partsOf, secondsFor } from "../ci/plan.mjs";
+import { BUDGET_SECONDS, CORE, inTurn, isNightly, nextRound, partsOf, secondsFor } from "../ci/plan.mjs";
 import { readDurations } from "../ci/records.mjs";
 
 const fileOf = (path, seconds, rest = {}) => ({
@@ -82,8 +82,7 @@ describe("by the recorded durations", () => {
   const files = Object.entries(recorded).map(([path, seconds]) =>
     fileOf(path, seconds, path.endsWith("simulation.test.ts") ? { workers: 2, isUrgent: true } : {}),
   );
-  const budget = budgetOf(steps["npm test"]);
-  const secondsForFiles = budget - Object.values(steps).reduce((sum, seconds) => sum + seconds);
+  const secondsForFiles = BUDGET_SECONDS - Object.values(steps).reduce((sum, seconds) => sum + seconds);
 
   it("every file of the core exists", () => {
     expect(CORE.filter((path) => !existsSync(join(root, path)))).toEqual([]);
@@ -91,7 +90,7 @@ describe("by the recorded durations", () => {
 
   it("what always runs leaves a fifth of the budget to the others", () => {
     const core = files.filter(({ path }) => CORE.includes(path));
-    expect(secondsForFiles - secondsFor(core)).toBeGreaterThan(budget / 5);
+    expect(secondsForFiles - secondsFor(core)).toBeGreaterThan(BUDGET_SECONDS / 5);
   });
 
   it("no file waits more than ten runs for its turn, even if every package changes each time", () => {
