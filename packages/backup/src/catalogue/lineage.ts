@@ -47,8 +47,8 @@ export function lastSeenMs(catalogue: Catalogue): number {
 }
 
 /**
- * The stores that ran in this one's place at that time, before its disks came back. Its own archive does not show that
- * it was away: it looks like a time without writes.
+ * The stores that served instead of this one at that time: in its place before its disks came back, or elsewhere after
+ * a promotion. Its own archive does not show that it was away or closed: it looks like a time without writes.
  */
 export function replacementsAt(catalogues: readonly Catalogue[], own: Catalogue, timeMs: number): Catalogue[] {
   // A fork's log may begin before the fork.
@@ -57,7 +57,21 @@ export function replacementsAt(catalogues: readonly Catalogue[], own: Catalogue,
   const spans = (each: Catalogue) => beganAtMs(each) <= timeMs && timeMs <= lastSeenMs(each);
   const ranHereBefore = (other: Catalogue) =>
     isSamePlace(placeOf(other), placeOf(own)) && claimedAtMs(other) < claimedAtMs(own);
-  return spans(own) ? catalogues.filter((other) => other.hasData && ranHereBefore(other) && spans(other)) : [];
+  const hasReplaced = (other: Catalogue) => ranHereBefore(other) || hadTakenOver(catalogues, other, own, timeMs);
+  return spans(own) ? catalogues.filter((other) => other.hasData && spans(other) && hasReplaced(other)) : [];
+}
+
+/** Whether `other` descends from a standby that had taken over from `own`'s place, and `own` had not begun anew since. */
+function hadTakenOver(catalogues: readonly Catalogue[], other: Catalogue, own: Catalogue, timeMs: number): boolean {
+  const sinceMs = Math.max(firstSeenMs(own), ...own.parents.map(({ atMs }) => atMs).filter((atMs) => atMs <= timeMs));
+  const ranHere = catalogues.filter((each) => isSamePlace(placeOf(each), placeOf(own))).map(({ store }) => store);
+  const isTakeover = ({ promotion, store = "", atMs, untilMs }: Parent): boolean =>
+    promotion !== undefined &&
+    promotion !== "rehearsal" &&
+    ranHere.includes(store) &&
+    atMs > sinceMs &&
+    untilMs < timeMs;
+  return other !== own && lineageOf(catalogues, other).some(({ catalogue }) => catalogue.parents.some(isTakeover));
 }
 
 /** Whether the store has archived data after this moment, and not only heartbeats. */

@@ -29,7 +29,7 @@ function install(world: World, store: ToyStore, { location = HOME, hasLog = true
     },
     restore: (options = {}) => world.restore({ location, ...options }),
     /** What a restore records once the data is loaded. */
-    async recordRestore(parent: string, untilMs: number) {
+    async recordRestore(parent: string, untilMs: number, more = {}) {
       const runtime = { ...systemRuntime, wallMs: world.now };
       const { signal } = new AbortController();
       const { destination } = world;
@@ -44,7 +44,7 @@ function install(world: World, store: ToyStore, { location = HOME, hasLog = true
         onUploaded() {},
       };
       const own = await findOwnStore(context, await describeSource(context));
-      await recordParent(context, own.store, { reason: "restore", store: parent, untilMs });
+      await recordParent(context, own.store, { reason: "restore", store: parent, untilMs, ...more });
     },
   };
 }
@@ -163,6 +163,41 @@ test("on old disks of an earlier store, the first choice is the store that ran h
   await expect(returned.restore()).rejects.toThrow(
     /one:\n {2}--store second .*\n {2}--store first .*\n.*running store/,
   );
+});
+
+describe("a moment after a standby's promotion, while the former store still archives", () => {
+  async function promoted(promotion: string) {
+    const world = new World();
+    const east = install(world, world.store);
+    const before = await east.write("ab");
+    const west = install(world, newStore(world, "west"), { location: AWAY });
+    await west.write("ab");
+    await west.recordRestore("first", before, { promotion });
+    const after = await west.write("xy");
+    await world.run(MINUTE_MS);
+    return { world, east, west, before, after };
+  }
+
+  test.each(["planned", "failover"])("needs a choice in the former store's place: %s", async (promotion) => {
+    const { east, west, before, after } = await promoted(promotion);
+    await expect(east.restore({ toTimeMs: after })).rejects.toThrow(/several stores.*\n {2}--store west /);
+    expect(await east.restore({ toTimeMs: after, store: "west" })).toBe("abxy");
+    expect(await east.restore({ toTimeMs: before })).toBe("ab");
+    expect(await west.restore({ toTimeMs: after })).toBe("abxy");
+  });
+
+  test("needs none after a rehearsal", async () => {
+    const { east, after } = await promoted("rehearsal");
+    expect(await east.restore({ toTimeMs: after })).toBe("ab");
+  });
+
+  test("needs none once a restore has put the former store back in service", async () => {
+    const { world, east, before } = await promoted("planned");
+    await east.recordRestore("first", before);
+    const later = await east.write("c");
+    await world.run(MINUTE_MS);
+    expect(await east.restore({ toTimeMs: later })).toBe("abc");
+  });
 });
 
 test("a clone restores its ancestor only up to the fork", async () => {
