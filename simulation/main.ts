@@ -1,5 +1,6 @@
 /** `npm run simulate`: searches seeds for a fault, shortens its steps, or plays them again. See README.md. */
 import { mkdirSync, writeFileSync } from "node:fs";
+import { constants } from "node:os";
 import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULTS } from "../bench/lifetime/steps/life.ts";
@@ -49,6 +50,9 @@ const root = process.cwd();
 const out = join(root, "bench/out");
 const firstSeed = options.seed ?? Math.floor(Math.random() * 2 ** 31);
 const run = await openWorld(root, await bundlePrograms(root, options.mutant));
+// Without this, LMDB's temporary files would stay.
+for (const signal of ["SIGINT", "SIGTERM"] as const)
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
 const cpuSeconds = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
 async function play(seed: number, steps = options.play ?? "") {
