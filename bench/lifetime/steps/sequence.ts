@@ -19,7 +19,8 @@ export type Sequence = readonly (readonly Action[])[];
 export const FIRST_MEMBERS = 3;
 const OVERLAP_SHARE = 0.35;
 const MISHAP_SHARE = 0.45;
-const STANDBY_SHARE = 0.3;
+const STANDBY_SHARE = 0.4;
+const MOVE_SHARE = 0.7;
 
 export const stepOf = ({ name }: Action): Step => STEPS[name] as Step;
 
@@ -45,9 +46,13 @@ export const parseSequence = (text: string): Sequence =>
 /** Turns most kinds of steps off, so that sequences of the others become common. */
 export function drawSwarm(random: Random): State["weights"] {
   const share = random.between(0.15, 0.6);
-  // A second site doubles the cost of all later steps.
-  const moveShare = random.chance(STANDBY_SHARE) ? 0.7 : 0;
-  const drawn = Object.keys(STEPS).filter((name) => random.chance(name in MOVES ? moveShare : share));
+  const hasStandby = random.chance(STANDBY_SHARE);
+  const shareOf = (name: string): number => {
+    if (!hasStandby) return name in MOVES ? 0 : share;
+    // A second site doubles the cost of all later steps, so many of them should concern it, or replace an installation.
+    return name in MOVES || STEPS[name]?.kind === "move" ? MOVE_SHARE : share / 3;
+  };
+  const drawn = Object.keys(STEPS).filter((name) => random.chance(shareOf(name)));
   const names = drawn.flatMap((name) => [name, ...(STEPS[name]?.needs ?? [])]);
   const weightOf = ({ weight = 1, swarmWeight = weight }: Step): number => swarmWeight;
   return Object.fromEntries(
