@@ -69,7 +69,12 @@ export function chooseStore(catalogues: readonly Catalogue[], target: RecoveryTa
   if (running && (running.hasData || running.parents.length > 0)) return chooseOwn(query, running);
   // After a disaster, the new and empty installation has the newest backups.
   const used = catalogues.filter(({ hasData }) => hasData);
-  return chooseAmong(query, headsOf(used.length > 0 ? used : catalogues, query.location));
+  const choice = chooseAmong(query, headsOf(used.length > 0 ? used : catalogues, query.location));
+  if (query.toTimeMs === undefined || !isRehearsal(choice.catalogue)) return choice;
+  // A rehearsal that once ran here lacks what the real store was given meanwhile.
+  const real = used.filter((other) => !isRehearsal(other) && momentIn(other, query, nowMs) !== undefined);
+  if (real.length > 0) throw ambiguous(query, [...real, choice.catalogue]);
+  return choice;
 }
 
 /** The moment that a store has for the target, if any. */

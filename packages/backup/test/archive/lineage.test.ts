@@ -191,6 +191,16 @@ describe("a moment after a standby's promotion, while the former store still arc
     expect(await east.restore({ toTimeMs: after })).toBe("ab");
   });
 
+  test("needs a choice in a rehearsal's place, once an empty store has followed it there", async () => {
+    const { world, west, after } = await promoted("rehearsal");
+    expect(await west.restore({ toTimeMs: after })).toBe("abxy");
+    west.agent.kill();
+    await world.run(MINUTE_MS);
+    const empty = install(world, newStore(world, "empty"), { location: AWAY });
+    await world.run(2000);
+    await expect(empty.restore({ toTimeMs: after })).rejects.toThrow(/several stores.*\n {2}--store first /);
+  });
+
   test("needs none once a restore has put the former store back in service", async () => {
     const { world, east, before } = await promoted("planned");
     await east.recordRestore("first", before);
