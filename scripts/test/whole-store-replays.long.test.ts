@@ -33,3 +33,9 @@ it.each([
   const printed = await simulate("--system", system, "--seed", "1", "--play", steps);
   expect(printed).toContain(`no fault in ${steps.split(" ").length} steps`);
 });
+
+// A known fault: the standby's members refuse the Lease because their disks are empty, so `up` waits for them in vain.
+it.fails("kvstore's standby follows another store after it has lost all its disks twice", TIMEOUT, async () => {
+  const steps = "reinstall:2 empty-standby:4 empty-standby:4 backup reinstall:0,written standby";
+  expect(await simulate("--system", "kvstore", "--seed", "101", "--play", steps)).toContain("no fault in 6 steps");
+});
