@@ -1,6 +1,6 @@
 import type { Worker } from "node:worker_threads";
 import { nextMessage, type WaitOptions } from "./next-message.ts";
-import { STOP } from "./self-exit.ts";
+import { stopThread } from "./self-exit.ts";
 
 interface JobThreadOptions {
   /** After so long without a job the thread ends, which returns its memory. */
@@ -62,10 +62,7 @@ export class JobThread<Job, Answer> {
     clearTimeout(this.#idleTimer);
     if (!worker) return;
     if (!this.#exitsItself || worker === this.#busy) return void (await worker.terminate());
-    const timer = setTimeout(() => void worker.terminate(), EXIT_TIMEOUT_MS);
-    worker.postMessage(STOP);
-    await new Promise((resolve) => worker.once("exit", resolve));
-    clearTimeout(timer);
+    await stopThread(worker, new Promise((resolve) => worker.once("exit", resolve)), EXIT_TIMEOUT_MS);
   }
 
   #startWorker(): Worker {

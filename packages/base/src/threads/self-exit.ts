@@ -3,9 +3,16 @@
  * method: node-addon-api then fails to throw, which is fatal. lmdb calls such methods from a timer after each read, so a
  * thread that has just answered is the likeliest to be met there. A thread that ends itself is never in one.
  */
-import { parentPort } from "node:worker_threads";
+import { parentPort, type Worker } from "node:worker_threads";
 
-export const STOP = "stop";
+const STOP = "stop";
+
+/** Asks a thread to end itself, and terminates it if `ended` has not settled in time. */
+export async function stopThread(worker: Worker, ended: Promise<unknown>, timeoutMs: number): Promise<void> {
+  worker.postMessage(STOP);
+  const timer = setTimeout(() => void worker.terminate(), timeoutMs);
+  await ended.finally(() => clearTimeout(timer));
+}
 
 /** Ends this worker thread. As with `terminate`, no listener for "exit" runs. Since 0.5.0. */
 export function exitThread(): never {

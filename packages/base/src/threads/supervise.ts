@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Worker } from "node:worker_threads";
 import { ThreadError } from "../errors.ts";
 import { watch } from "./next-message.ts";
+import { stopThread } from "./self-exit.ts";
 
 export interface ThreadFailure {
   readonly type: "failed";
@@ -56,9 +57,7 @@ export async function superviseThread<Ready>(
     ready,
     async stop() {
       isStopping = true;
-      thread.worker.postMessage("stop");
-      const timer = setTimeout(() => void thread.worker.terminate(), stopMs);
-      await supervised.finally(() => clearTimeout(timer));
+      await stopThread(thread.worker, supervised, stopMs);
     },
   };
 }
