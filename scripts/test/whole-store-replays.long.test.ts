@@ -28,14 +28,10 @@ it.each([
   ["whitewater", "move wait:20 move reinstall:1"],
   ["kvstore", "members:4 snapshot empty-all:restore reshard:2 old-shard:restore,0,1 old-shard:accept,0,1"],
   ["kvstore", "reshard:2 copy-one:2,0 reshard:1 move"],
+  ["kvstore", "empty-standby:3 reinstall:0,written standby move"],
+  ["kvstore", "reshard:2 empty-standby:3,last reshard:1 move"],
   ["kvstore", "standby reshard:2 move empty-shard:restore,1 empty-shard:restore,1"],
 ])("%s gets through %s", TIMEOUT, async (system, steps) => {
   const printed = await simulate("--system", system, "--seed", "1", "--play", steps);
   expect(printed).toContain(`no fault in ${steps.split(" ").length} steps`);
-});
-
-// A known fault: the standby's members refuse the Lease because their disks are empty, so `up` waits for them in vain.
-it.fails("kvstore's standby follows another store after it has lost all its disks twice", TIMEOUT, async () => {
-  const steps = "reinstall:2 empty-standby:4 empty-standby:4 backup reinstall:0,written standby";
-  expect(await simulate("--system", "kvstore", "--seed", "101", "--play", steps)).toContain("no fault in 6 steps");
 });

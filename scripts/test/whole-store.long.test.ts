@@ -6,11 +6,8 @@ import { expect, it } from "vitest";
 import { applyEdits, MUTANTS } from "../../simulation/mutants.ts";
 import { simulate, TIMEOUT } from "./simulate.ts";
 
-it.each([
-  ["whitewater", "101"],
-  ["kvstore", "102"],
-])("%s gets through the steps of seed %s", TIMEOUT, async (system, seed) => {
-  expect(await simulate("--system", system, "--seed", seed, "--steps", "20")).toContain("no fault in 20 steps");
+it.each(["whitewater", "kvstore"])("%s gets through the steps of seed 101", TIMEOUT, async (system) => {
+  expect(await simulate("--system", system, "--seed", "101", "--steps", "20")).toContain("no fault in 20 steps");
 });
 
 it("a bug that is put back is found", TIMEOUT, async () => {

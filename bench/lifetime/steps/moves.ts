@@ -3,8 +3,9 @@ import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generateKeyFile, type PromoteResult, parseRecipients } from "@coracle/backup/archive";
+import type { Advice } from "../../../packages/cli/dist/status/advice.js";
 import type { Summary } from "../../../packages/cli/dist/status/summary.js";
-import { attempt, operate, reshard, runInShell } from "./commands.ts";
+import { attempt, operate, reshard, runInShell, wordsOf } from "./commands.ts";
 import { emptyDisks, withFault } from "./disks.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { upAgain } from "./operator.ts";
@@ -56,18 +57,27 @@ async function follow(life: Life): Promise<Life> {
   if (!(await statusAt(there)).standby) await setUp(present);
   life.isRehearsing = false;
   await life.site.waitFor("the standby to follow", async () => {
-    const { standby, advice: [forDisks] = [] } = await statusAt(there);
-    if (forDisks?.action === "delete-pvcs") for (const line of forDisks.commands) await runInShell(there, line);
+    const { standby, advice: [forDisks] = [], ready, pods } = await statusAt(there);
+    if (forDisks) await mendDisks(there, forDisks);
     const [advice] = (standby && "advice" in standby && standby.advice) || [];
-    if (standby?.state === "following") return true;
+    if (standby?.state === "following" && ready === pods?.length && !forDisks) return true;
     if (advice?.action === "recreate") {
       await operate(there, ["down", life.site.system, "--delete-data", "--no-backup", "--yes"]);
       await setUp(present);
     } else if (advice?.action === "scale") await reshard(there, advice.shards);
     else await (advice?.action === "follow" && advice.store ? setUp(advice.store) : sleep(STATUS_PAUSE_MS));
-    throw new RangeError(`It is ${standby?.state}. ${standby?.problems.join(" ")}`);
+    throw new RangeError(`It is ${standby?.state}, and ${ready} pods are ready. ${standby?.problems.join(" ")}`);
   });
+  // Old disks may ignore the claim of a store that is gone by now, and a standby is not promoted past that.
+  if ((await statusAt(life)).succession?.ignoredClaim)
+    await operate(life, promote(life, "--close-other-store", "--backup-key", KEY_FILE));
   return there;
+}
+
+/** A command that fails is left at that: the next status says how to go on. */
+async function mendDisks(there: Life, { action, commands }: Advice): Promise<void> {
+  if (action === "delete-pvcs") for (const line of commands) await runInShell(there, line);
+  if (action === "accept-loss") for (const line of commands) await attempt(there, [...wordsOf(line), "--yes"]);
 }
 
 async function changePlaces(life: Life, replicas: number): Promise<void> {
@@ -89,15 +99,18 @@ const step = (run: Step["run"], more: Partial<Step> = {}): Step => ({
 
 export const MOVES: Readonly<Record<string, Step>> = {
   standby: step(follow),
-  /** So many of the standby's members lose their disks. */
+  /** So many of the standby's members lose their disks: the first ones, or the `last`. */
   "empty-standby": step(
-    async (life, [count = 1]) => {
+    async (life, [count = 1, end]) => {
       const { site } = await follow(life);
-      await emptyDisks(site, site.members.slice(0, Number(count)));
+      await emptyDisks(site, (end === "last" ? site.members.toReversed() : site.members).slice(0, Number(count)));
       await sleep(STATUS_PAUSE_MS);
       await follow(life);
     },
-    { swarmWeight: 1, draw: (_, random) => [1 + random.int(5)] },
+    {
+      swarmWeight: 1,
+      draw: ({ shards }, random) => [1 + random.int(5), ...(shards > 1 && random.chance(0.5) ? ["last"] : [])],
+    },
   ),
   rehearse: step(async (life) => {
     const there = await follow(life);

@@ -193,6 +193,16 @@ test("slots without an owner are restored into the shard that has none", () => {
   expect(advised(surveyOf([ready]), { shards })).toEqual(["restore --shard 1"]);
 });
 
+test("a standby that has lost disks is never told to restore", () => {
+  const survey = surveyOf([emptied, emptied], { isStandby: true });
+  const witnesses = survey.members.map(({ name, witness }) => ({ ...witness, member: name }));
+  expect(advised(survey, { dataLoss: dataLossOf(witnesses, false, commands) })).toEqual(["accept-loss"]);
+  const shards = shardsWith("No shard has said that it owns 8192 slots", 8192);
+  expect(advised(surveyOf([ready], { isStandby: true }), { shards })).toEqual([
+    "kubectl delete pvc data-m-0 --wait=false; kubectl delete pod m-0",
+  ]);
+});
+
 test("a store serves once a ready member misses nothing, and all slots have an owner", () => {
   const pending = (members, slotsUnavailable = 0, shard = undefined) =>
     pendingService(surveyOf(members).members, { slotsUnavailable, shards: [] }, shard);

@@ -85,10 +85,10 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   using kube = await connect(call);
   const deployment = await findDeployment(kube, system, { isDestructive: true });
   const namespace = namespaceOf(deployment);
-  const { steps, claims, shard } = await check(call, deployment, emergency);
+  const { steps, claims, shard, isStandby } = await check(call, deployment, emergency);
   const report = { system: name, namespace, steps, podlessClaims: claimNames(claims) };
   // The first takes the slots of all that begin empty.
-  const [heir] = steps.flatMap(({ emptiedShard }) => emptiedShard ?? []);
+  const [heir] = isStandby ? [] : steps.flatMap(({ emptiedShard }) => emptiedShard ?? []);
   const slots =
     heir === undefined
       ? []
@@ -96,7 +96,8 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
           `Shard ${heir} then serves the lost slots, without keys. That takes a temporary backup of the other shards on this machine.`,
         ];
   const podless = podlessLines(claims, emergency.mayBeginAnew ? commandsFor(deployment, call).kubectl : undefined);
-  const preview = [...steps.flatMap(stepLines), ...podless, emergency.consequence, ...slots].join("\n");
+  const consequence = isStandby ? "This is a standby, so no data is lost, and it stays one." : emergency.consequence;
+  const preview = [...steps.flatMap(stepLines), ...podless, consequence, ...slots].join("\n");
   if (options.dryRun === true)
     return output.result({ ...report, isDryRun: true }, () => `${preview}\nNothing was changed.`);
   writeErr(`${preview}\n`);
@@ -106,9 +107,10 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   )
     throw usageError("Nothing was changed. To go on without a question, add --yes");
   const context = await backupContextOf(call, deployment, { timeoutMs });
-  const kept = options.backup === false ? [] : [await keep(call, context, steps)];
+  const kept = options.backup === false || isStandby ? [] : [await keep(call, context, steps)];
   // A member may have come back with the data during the question or the copy.
-  if (!isDeepStrictEqual(termsOf((await check(call, deployment, emergency)).steps), termsOf(steps)))
+  const again = await check(call, deployment, emergency);
+  if (again.isStandby !== isStandby || !isDeepStrictEqual(termsOf(again.steps), termsOf(steps)))
     throw refusal("The members report something else by now. Run the command again.");
   const advice = `An annotation that was set stays, and members may still act on it. See: ${hint("status", call, deployment)}`;
   // First, so that the rollout goes on if this command does not.
@@ -116,6 +118,11 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   await markingAbandoned(deployment, claims, () =>
     runAdvised(emergency.title, advice, (log) => carryOut(withLog(context, log), deployment, steps)),
   );
+  if (isStandby)
+    return output.result(
+      { ...report, kept },
+      () => `Ready again: ${membersIn(steps).join(", ")}. To see how it follows: ${hint("status", call, deployment)}`,
+    );
   if (isRollingOut) await waitUntilServing(deployment, async () => {}, { timeoutMs, report: context.log });
   if (heir !== undefined) await serveLostSlots(call, context, deployment, heir);
   const confirm = async (): Promise<void> => {
@@ -147,7 +154,7 @@ async function check(call: CommandContext, deployment: SystemDeployment, emergen
   if (steps.length === 0) throw refusal(`${emergency.nothingToDo} ${answers} See: ${hint("status", call, deployment)}`);
   const silent = steps.flatMap((step) => step.silent).filter((name) => name !== member);
   if (silent.length === 0 || isAccepted(acceptanceIn(call.options), "--give-up-silent-members"))
-    return { steps, shard, claims: survey.claims };
+    return { steps, shard, claims: survey.claims, isStandby: survey.isStandby };
   throw silenceRefusal(survey, steps, silent);
 }
 

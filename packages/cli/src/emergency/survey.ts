@@ -6,6 +6,7 @@ import { ifFound, isPodReady, mainContainerName, nameOf, resources } from "@cora
 import { claimsOfPod } from "@coracle/kube/members";
 import { shardOfPod } from "@coracle/kube/shards";
 import type { Pod } from "kubernetes-types/core/v1.js";
+import { MEMBER_VARIABLE } from "../backups/standby-objects.ts";
 import { type DataPod, dataPodsOf } from "../connection/data-pods.ts";
 import { leasesOf, namespaceOf, podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { podlessClaimsOf } from "../deployment/podless-claims.ts";
@@ -16,6 +17,7 @@ import { ignoring } from "../objects/objects.ts";
 import { isOpening, leaseOfShard, shardByName } from "./groups.ts";
 import type { Annotations, Member, Survey } from "./types.ts";
 
+const FIRST_LOAD = "coracle.dev/start-from-backup";
 const SETTLE_MS = 30_000;
 const POLL_MS = 250;
 
@@ -102,5 +104,8 @@ export async function surveyFrom(deployment: SystemDeployment, { pods, reports, 
   const claims = podless.map((claim) => ({ ...claim, shard: shardByName(installation, claim.pod, layout) }));
   const variables = pods.flatMap(({ pod }) => pod.spec?.containers ?? []).flatMap(({ env = [] }) => env);
   const configMap = variables.find(({ name }) => name === "WITNESS")?.value ?? `${installation}-witness`;
-  return { members, claims, configMap, lease, leases };
+  // The variable stays after a promotion, and the annotation is also that of START_FROM_BACKUP.
+  const hasSetting = variables.some(({ name, value }) => name === MEMBER_VARIABLE && value === "true");
+  const isStandby = hasSetting && ["awaited", "interrupted"].includes(layout?.[FIRST_LOAD] ?? "");
+  return { members, claims, configMap, lease, leases, isStandby };
 }

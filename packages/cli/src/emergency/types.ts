@@ -38,6 +38,11 @@ export interface Survey {
   readonly lease?: string | undefined;
   /** The Leases that exist, by name. */
   readonly leases: ReadonlyMap<string, Annotations>;
+  /**
+   * Whether the Lease says that the members are a standby, which was never promoted. They then form a group without
+   * data, and keep their copies of the source beside it. So a loss of that group's data loses nothing.
+   */
+  readonly isStandby?: boolean;
 }
 
 /** An operator's consent for one group of members. */

@@ -21,7 +21,8 @@ export interface Advice {
     | "damage"
     | "lost-quorum"
     | "unusable-disk"
-    | "lost-slots";
+    | "lost-slots"
+    | "standby-disks";
   readonly action: "restore" | "accept-loss" | "start-pods" | "skip-entry" | "salvage" | "replace-disk" | "delete-pvcs";
   /** Sentences. */
   readonly reason: string;
@@ -57,6 +58,10 @@ const missingData: Rule = (findings, commands) => {
   const reason = awaits
     ? `The store waits for the volumes of ${awaits.join(", ")}.`
     : `The disks of ${members.join(", ")} are empty or old.`;
+  if (survey.isStandby) {
+    const harmless = `${reason} A standby has no data of its own, and this keeps its copies of the source:`;
+    return [{ problem: "standby-disks", action: "accept-loss", reason: harmless, commands: [commands.acceptLoss] }];
+  }
   const withCaution = deletesDisks ? `${reason} ${OLD_PVCS_CAUTION}` : reason;
   const restores: Advice[] = awaits
     ? []
@@ -250,9 +255,22 @@ export const foreignShards: Rule = (findings, { scale, kubectl }) => {
 };
 
 /** Only if every shard has spoken can slots be without an owner. */
-const lostSlots: Rule = ({ shards, dataLoss }, commands) => {
+const lostSlots: Rule = ({ survey, shards, dataLoss }, commands) => {
   if (dataLoss || !shards?.problems.some((text) => text.startsWith("No shard has said that it owns"))) return [];
   if (shards.problems.some((text) => text.includes("has no primary that can be reached"))) return [];
+  if (survey.isStandby) {
+    const reason =
+      "A shard of this standby has lost its disks. The standby can be promoted, but not resharded. " +
+      "If the archive is intact, delete all its copies, which it then loads again:";
+    return [
+      {
+        problem: "standby-disks",
+        action: "delete-pvcs",
+        reason,
+        commands: deletionOf(survey.members, commands.kubectl),
+      },
+    ];
+  }
   const restore = restoreCommand(commands);
   const empty = shards.shards.filter(({ shard, slots }) => slots === 0 && shard < (shards.layout?.shards ?? 0));
   return [

@@ -55,7 +55,7 @@ export async function recoveryOf(
   const lines = [...dataAdvice(reports, pods, clusterRef), ...skipAdvice(reports, commands.skipEntry)];
   return {
     ...(lines.length > 0 && { dataAdvice: lines }),
-    ...(dataLoss && { dataLoss }),
+    ...(dataLoss && !survey.isStandby && { dataLoss }),
     ...(advice.length > 0 && { advice }),
     ...(survey.claims.length > 0 && { podlessClaims: claimNames(survey.claims) }),
   };

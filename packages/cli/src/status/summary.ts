@@ -292,6 +292,9 @@ export function summaryText(summary: Summary): string {
   const { standby, succession } = summary;
   const connect = standby || succession?.successor || succession?.closedReason ? [] : connectLines(summary.addresses);
   // The members of a standby scrub their own files, which are empty. That says nothing about the copies.
+  // The shards' own text would advise a restore, which a standby refuses.
+  const hasStandbyAdvice = summary.advice?.some(({ problem }) => problem === "standby-disks");
+  const showsShards = !standby || (Boolean(summary.shards?.problems.length) && !hasStandbyAdvice);
   const showsData = !standby || summary.data?.some(({ problem }) => problem);
   const facts = [
     ...(summary.releases?.length ? [releaseLine(summary.releases)] : []),
@@ -313,7 +316,7 @@ export function summaryText(summary: Summary): string {
     ...whatToDoLines(summary.advice),
     ...(facts.length > 0 ? ["", ...facts] : []),
     ...(summary.warnings?.length ? ["", "Warnings", ...summary.warnings.map((line) => `  ${line}`)] : []),
-    ...(summary.shards && (!standby || summary.shards.problems.length > 0) ? ["", ...shardLines(summary.shards)] : []),
+    ...(summary.shards && showsShards ? ["", ...shardLines(summary.shards)] : []),
     ...(summary.bridge ? ["", bridgeTitle, ...healthLines(summary.bridge).map((line) => `  ${line}`)] : []),
     ...(summary.missing.length > 0 ? ["", "Without", ...summary.missing.map((line) => `  ${line}`)] : []),
     ...(connect.length > 0 ? ["", "Connect", ...connect] : []),
