@@ -42,8 +42,7 @@ export function chooseSource(query: SourceQuery): Source {
     const catalogue = lastSuccessor(query, startOf(query));
     const { store } = catalogue;
     const ignored = ignoredBy(query, catalogue);
-    const claim = promotions.claim.filter((each) => !ignored.includes(each));
-    const { line, successor, pending } = whoServes({ ...query, promotions: { ...promotions, claim } }, store);
+    const { line, successor, pending } = whoServes(without(query, ignored), store);
     return {
       store,
       line,
@@ -64,14 +63,25 @@ export function chooseSource(query: SourceQuery): Source {
 
 /** Only the source knows which keys it trusts, so this goes by what it does. Newest first. */
 function ignoredBy(query: SourceQuery, source: Catalogue): Claim[] {
-  const { catalogues, promotions } = query;
   const { successor } = whoServes(query, source.store);
   if (!successor || (source.owners.at(-1)?.closing ?? "any") === "any") return [];
-  const isReal = outcomeOf(promotions.closed, successor) ?? catalogues.find(({ store }) => store === successor.store);
-  if (isReal || lastSeenMs(source) < successor.atMs + MINUTE_MS) return [];
-  const claim = promotions.claim.filter((each) => each !== successor);
-  return [successor, ...ignoredBy({ ...query, promotions: { ...promotions, claim } }, source)];
+  if (lastSeenMs(source) < successor.atMs + MINUTE_MS || hasTakenOver(query, source, successor)) return [];
+  return [successor, ...ignoredBy(without(query, [successor]), source)];
 }
+
+/** A store that has existed has not taken over from a source that stays open and outlives it, as old disks may. */
+function hasTakenOver(query: SourceQuery, source: Catalogue, claim: Claim): boolean {
+  const { catalogues, promotions } = query;
+  if (outcomeOf(promotions.closed, claim, [source.store])) return true;
+  const successors = catalogues.filter(({ store }) => whoServes(query, store).own.includes(claim.store));
+  if (successors.length === 0) return outcomeOf(promotions.closed, claim) !== undefined;
+  return successors.some((each) => lastSeenMs(each) + MINUTE_MS >= lastSeenMs(source));
+}
+
+const without = (query: SourceQuery, claims: readonly Claim[]): SourceQuery => ({
+  ...query,
+  promotions: { ...query.promotions, claim: query.promotions.claim.filter((each) => !claims.includes(each)) },
+});
 
 function startOf(query: SourceQuery): Catalogue {
   const { catalogues, named, copies, nowMs } = query;
@@ -98,7 +108,7 @@ function successorOf(query: SourceQuery, catalogue: Catalogue): Catalogue | unde
   const isRestored = (other: Catalogue) =>
     lastRestore(other) !== undefined && whoServes(query, other.store).own.includes(catalogue.store);
   return (
-    promotedFrom(query, catalogue.store) ??
+    promotedFrom(without(query, ignoredBy(query, catalogue)), catalogue.store) ??
     query.catalogues.find((other) => isWhole(other) && hasTakenPlace(other, catalogue) && isRestored(other))
   );
 }

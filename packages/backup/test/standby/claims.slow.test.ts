@@ -137,6 +137,24 @@ test("a standby that signs nothing is promoted, and its source closes once the o
   expect([east.isServing, west.isServing]).toEqual([false, true]);
 });
 
+test("a new standby follows a source that ignores a promotion only once the promoted store is silent", async () => {
+  const { bucket, east, west, promote } = await pair("signed", (west) => Object.assign(west, { hasKey: false }));
+  east.killAgent();
+  await promote(west);
+  east.startAgent();
+  const followedAfter = async (ms: number) => {
+    await bucket.run(ms);
+    const north = Object.assign(bucket.add("north"), { named: "first" }).becomeStandby();
+    await bucket.run(5000);
+    const { state, store } = north.follower.status();
+    north.killAgent();
+    return [state, store];
+  };
+  expect(await followedAfter(120_000)).toEqual(["following", west.store.id]);
+  west.killAgent();
+  expect(await followedAfter(120_000)).toEqual(["following", "first"]);
+});
+
 test("a planned move refuses at once if the source's closing is off", async () => {
   const { west, promote } = await pair("off");
   await expect(promote(west, { kind: "planned", isDryRun: true })).rejects.toThrow(/closing turned off/);
