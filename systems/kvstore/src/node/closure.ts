@@ -138,7 +138,9 @@ export class LeaseClosure implements Closure {
   }
 
   #update(): void {
-    this.#known = this.#inLease ?? this.#known;
+    const isOwn = (text: string | undefined): boolean => this.#markIn(text).dataId !== undefined;
+    // Old disks may come back under the Lease of a later store, whose mark says nothing about them.
+    if (isOwn(this.#inLease) || !isOwn(this.#known)) this.#known = this.#inLease ?? this.#known;
     if (this.#known !== this.#stored) void this.#serially(() => this.#store());
     const marked = this.#markIn(this.#known).reason;
     if (marked === this.#ordered?.reason) this.#forgetOrder();
