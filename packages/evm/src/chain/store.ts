@@ -1,10 +1,11 @@
 /** The block store, in LMDB: blocks, receipts, the canonical chain and the index of transactions. */
 import { watchOtherProcesses } from "@coracle/base/lmdb";
-import { open, type RootDatabase } from "lmdb";
+import type { RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
 import { CheckedFile } from "../lmdb/file.ts";
+import { openLmdb } from "../lmdb/open.ts";
 import type { ReadView, CheckedTable as Table } from "../lmdb/table.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
@@ -92,7 +93,7 @@ export class ChainStore {
     this.#manualRefresh = manualRefresh;
     this.#seesOtherWriters = isReadOnly && !manualRefresh;
     const encoding = { encoding: "binary", keyEncoding: "binary" } as const;
-    this.#root = open({
+    this.#root = openLmdb({
       path: dir,
       maxDbs: 12,
       readOnly: isReadOnly,

@@ -5,10 +5,10 @@
  * blocks, because each keeps one read transaction for a whole turn of the event loop.
  */
 import { watchOtherProcesses } from "@coracle/base/lmdb";
-import { open } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { CheckedFile } from "../lmdb/file.ts";
+import { openLmdb } from "../lmdb/open.ts";
 import { CheckedTable, type RawTable, type ReadView } from "../lmdb/table.ts";
 import { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 import type { WriteQueue } from "../lmdb/write-queue.ts";
@@ -78,15 +78,8 @@ export function openDisk({
   manualRefresh,
   queue,
 }: DiskOptions): DiskStorage {
-  const env = open<Bytes, RowKey>({
-    ...SHARED_OPTIONS,
-    ...WRITE_BEHIND_OPTIONS,
-    path: dir,
-    noSubdir: false,
-    maxDbs: 4,
-    maxReaders: 256,
-    noSync: isTemporary,
-  });
+  const options = { path: dir, noSubdir: false, maxDbs: 4, maxReaders: 256, noSync: isTemporary };
+  const env = openLmdb<Bytes, RowKey>({ ...SHARED_OPTIONS, ...WRITE_BEHIND_OPTIONS, ...options }, !readOnly);
   const file = CheckedFile.of(env, { dir, tables: STATE_TABLES, isReadOnly: readOnly });
   const rows = new CheckedTable(file, "rows", env.openDB({ ...ROWS, name: "rows" }) as RawTable<RowKey>, rowKeyBytes);
   const stopWatching = readOnly ? undefined : watchOtherProcesses(env);

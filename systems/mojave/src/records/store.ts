@@ -2,8 +2,7 @@
 
 import type { Pace } from "@coracle/base/integrity";
 import { watchOtherProcesses } from "@coracle/base/lmdb";
-import { type Bytes, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum } from "@coracle/evm";
-import { open } from "lmdb";
+import { type Bytes, openLmdb, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum } from "@coracle/evm";
 import { MojaveError } from "../errors.ts";
 import { FORMAT_KEY, FORMAT_ROW, RecordsFile, type Table } from "./file.ts";
 import type { ListOptions, NamedValue, NameRange, RecordChange, RecordStore } from "./records.ts";
@@ -36,7 +35,7 @@ export function openRecords(
   dir: string,
   { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
 ): StoredRecords {
-  const db = open<Buffer, Bytes>({
+  const db = openLmdb<Buffer, Bytes>({
     path: dir,
     encoding: "binary",
     keyEncoding: "binary",
