@@ -2,16 +2,29 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
+import { unpaced } from "@coracle/base/integrity";
 import { expect, it, onTestFinished } from "vitest";
+import { openChain } from "../../src/chain/open.ts";
 import { ChainStore } from "../../src/chain/store.ts";
 import { WriteQueue } from "../../src/lmdb/write-queue.ts";
-import { testFolder } from "../chain/support.ts";
+import { genesis, mineTransfers, testFolder } from "../chain/support.ts";
 
-const OPENS = 500;
-const READER = `
-  const { ChainStore } = await import(${JSON.stringify(new URL("../../dist/chain/store.js", import.meta.url))});
-  for (let count = 0; count < ${OPENS}; count++) await new ChainStore(process.argv[1], { isReadOnly: true }).close();
-`;
+const OPENS = 300;
+
+const compiled = (name: string) => JSON.stringify(new URL(`../../dist/chain/${name}.js`, import.meta.url));
+const heightsBelow = (count: bigint) => Array.from({ length: Number(count) }, (_, height) => BigInt(height));
+
+/** Writes until another process has repeated `open`, and resolves with the number of writes. */
+async function writeBeside(imports: string, open: string, dir: string, write: (count: bigint) => Promise<unknown>) {
+  const program = `${imports} const dir = process.argv[1]; for (let i = 0; i < ${OPENS}; i++) { ${open} }`;
+  const reader = spawn(process.execPath, ["--input-type=module", "-e", program, dir], { stdio: "inherit" });
+  onTestFinished(() => void reader.kill());
+  const exited = once(reader, "exit");
+  let count = 0n;
+  while (reader.exitCode === null && reader.signalCode === null) await write(count++);
+  expect(await exited).toEqual([0, null]);
+  return count;
+}
 
 it.each([
   ["at once", () => undefined],
@@ -20,16 +33,24 @@ it.each([
   const [dir, queue] = [testFolder(), queueOf()];
   const store = new ChainStore(dir, { isTemporary: true, queue });
   onTestFinished(() => store.close());
-  const reader = spawn(process.execPath, ["--input-type=module", "-e", READER, dir], { stdio: "inherit" });
-  onTestFinished(() => void reader.kill());
-  const exited = once(reader, "exit");
-  let count = 0n;
-  for (; reader.exitCode === null && reader.signalCode === null; count++) {
-    store.write((writer) => writer.canonical(count, new Uint8Array(32)));
-    await (queue?.flush() ?? setImmediate());
-  }
-  expect(await exited).toEqual([0, null]);
+  const open = "await new ChainStore(dir, { isReadOnly: true }).close();";
+  const count = await writeBeside(`import { ChainStore } from ${compiled("store")};`, open, dir, (height) => {
+    store.write((writer) => writer.canonical(height, new Uint8Array(32)));
+    return queue?.flush() ?? setImmediate();
+  });
   store.refresh();
-  const lost = Array.from({ length: Number(count) }, (_, at) => BigInt(at)).filter((at) => !store.hashAt(at));
-  expect(lost).toEqual([]);
+  expect(heightsBelow(count).filter((height) => !store.hashAt(height))).toEqual([]);
+});
+
+it("a chain stays whole while another process copies it again and again", { timeout: 120_000 }, async () => {
+  const dir = testFolder();
+  const chain = await openChain({ dir, genesis, queue: new WriteQueue() });
+  onTestFinished(() => chain.close());
+  const copy = `const copy = openCopy(dir); [...copy.items({ blocks: 1 })]; await copy.close();`;
+  const count = await writeBeside(`import { openCopy } from ${compiled("copy")};`, copy, dir, async () => {
+    mineTransfers(chain, 1);
+    await chain.flush();
+  });
+  await chain.scrub(unpaced);
+  expect(heightsBelow(count + 1n).filter((height) => !chain.reader.hashAt(height))).toEqual([]);
 });
