@@ -7,11 +7,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdir, readFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { allowsCpuLimits, eventually, libraries, limitCpu, program, until } from "@coracle/testing";
 import { Redis } from "ioredis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
 
 /** What the manifests request. With a tenth, pauses come close to Sidekiq's timeout of five seconds. */
@@ -26,11 +26,14 @@ const bullmq = libraries("bullmq", "ioredis");
 const canRun = bullmq && ["kubectl", "sidekiq", "celery"].every(program) && allowsCpuLimits();
 
 let coracle: Installation;
+/** What the programs have written to their standard error. It tells on which connection a job was lost. */
+const complaints: string[] = [];
 const cleanups: (() => unknown)[] = [];
 
 function start([command, ...args]: string[], env: object, onLine: (words: string[]) => void): void {
   const cwd = join(import.meta.dirname, "applications");
-  const child = spawn(command, args, { cwd, env: { ...process.env, ...env }, stdio: ["ignore", "pipe", "ignore"] });
+  const child = spawn(command, args, { cwd, env: { ...process.env, ...env }, stdio: ["ignore", "pipe", "pipe"] });
+  createInterface(child.stderr).on("line", (line) => complaints.push(`${basename(command)}: ${line}`));
   const closed = once(child, "close");
   createInterface(child.stdout).on("line", (line) => onLine(line.split(" ").filter(Boolean)));
   cleanups.push(() => child.kill("SIGKILL") && closed);
@@ -109,6 +112,10 @@ describe.runIf(canRun)("job queues on members that are short of CPU time", () =>
     await settle();
     const limited = limitMembers();
     await until(() => limited.size === 3);
+  });
+  beforeEach(({ onTestFailed }) => {
+    complaints.length = 0;
+    onTestFailed(() => console.log(complaints.join("\n")));
   });
   afterAll(async () => {
     for (const cleanup of cleanups.reverse()) await cleanup();
