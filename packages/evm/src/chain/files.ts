@@ -4,7 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { createPace, type Damage, type Pace, partOf, unpaced } from "@coracle/base/integrity";
 import { checkBeforeOpen, scrubLmdbFile } from "@coracle/base/lmdb";
-import type { RootDatabase } from "lmdb";
+import { open, type RootDatabase } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { watchDamage } from "../lmdb/damage.ts";
@@ -54,7 +54,7 @@ export async function checkChainFiles(dir: string): Promise<void> {
     let env: RootDatabase | undefined;
     // The file is mapped only once its meta pages have passed.
     const useReadTransaction = () => {
-      env ??= openLmdb({ path, readOnly: true });
+      env ??= openLmdb(path, "reader", () => open({ path, readOnly: true }));
       return env.useReadTransaction();
     };
     await scrubLmdbFile(path, { useReadTransaction }, unpaced, { tables }).finally(() => env?.close());

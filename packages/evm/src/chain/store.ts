@@ -1,6 +1,6 @@
 /** The block store, in LMDB: blocks, receipts, the canonical chain and the index of transactions. */
 import { watchOtherProcesses } from "@coracle/base/lmdb";
-import type { RootDatabase } from "lmdb";
+import { open, type RootDatabase } from "lmdb";
 import { decodeHeader } from "../block/header.ts";
 import { concat } from "../bytes/bytes.ts";
 import { toHex } from "../bytes/hex.ts";
@@ -93,14 +93,16 @@ export class ChainStore {
     this.#manualRefresh = manualRefresh;
     this.#seesOtherWriters = isReadOnly && !manualRefresh;
     const encoding = { encoding: "binary", keyEncoding: "binary" } as const;
-    this.#root = openLmdb({
-      path: dir,
-      maxDbs: 12,
-      readOnly: isReadOnly,
-      noSync: isTemporary,
-      ...encoding,
-      ...WRITE_BEHIND_OPTIONS,
-    });
+    this.#root = openLmdb(dir, isReadOnly ? "reader" : "writer", () =>
+      open({
+        path: dir,
+        maxDbs: 12,
+        readOnly: isReadOnly,
+        noSync: isTemporary,
+        ...encoding,
+        ...WRITE_BEHIND_OPTIONS,
+      }),
+    );
     this.queue = queue;
     this.#writeBehind = queue && new WriteBehind(this.#root, { queue, dir, isTemporary });
     this.file = CheckedFile.of(this.#root, { dir, tables: BLOCK_TABLES, isReadOnly });

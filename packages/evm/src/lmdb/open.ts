@@ -13,7 +13,6 @@ import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf, messageOf } from "@coracle/base";
 import { dataFileIn } from "@coracle/base/lmdb";
-import { type Key, open, type RootDatabase, type RootDatabaseOptionsWithPath } from "lmdb";
 
 /** The part of fs-native-extensions that is used here. Its locks belong to the descriptor, and not to the process. */
 interface Locks {
@@ -28,20 +27,22 @@ interface Committing {
   batch(...args: unknown[]): Promise<unknown>;
 }
 
-type OpenOptions = RootDatabaseOptionsWithPath & { readonly path: string };
-
 const RETRY_MS = 1;
 
 /** The files that this thread has locked for a commit. Waiting for one of them would never end. */
 const committing = new Set<string>();
 
 /**
- * Like lmdb's `open`, for a folder. If `isWriter`, commit only by `transactionSync`, `putSync` and `batch`. It waits
- * for a commit that is under way. Since 0.5.0.
+ * `open` must open the file in `dir` with lmdb. This first waits for a commit that is under way. A writer must then
+ * commit only by `transactionSync`, `putSync` and `batch`. Since 0.5.0.
  */
-export function openLmdb<V, K extends Key>(options: OpenOptions, isWriter = !options.readOnly): RootDatabase<V, K> {
-  const root = openBetweenCommits<V, K>(options);
-  const lock = isWriter ? DataFileLock.of(options.path, "r+") : undefined;
+export function openLmdb<Root extends { close(): Promise<void> }>(
+  dir: string,
+  role: "reader" | "writer",
+  open: () => Root,
+): Root {
+  const root = betweenCommits(dir, open);
+  const lock = role === "writer" ? DataFileLock.of(dir, "r+") : undefined;
   if (!lock) return root;
   const methods: Committing = Object.getPrototypeOf(root);
   const [{ transactionSync, batch }, { close }] = [methods, root];
@@ -55,11 +56,11 @@ export function openLmdb<V, K extends Key>(options: OpenOptions, isWriter = !opt
   return root;
 }
 
-function openBetweenCommits<V, K extends Key>(options: OpenOptions): RootDatabase<V, K> {
-  const lock = DataFileLock.of(options.path, "r");
+function betweenCommits<Root>(dir: string, open: () => Root): Root {
+  const lock = DataFileLock.of(dir, "r");
   try {
     lock?.awaitCommit();
-    return open<V, K>(options);
+    return open();
   } finally {
     lock?.close();
   }

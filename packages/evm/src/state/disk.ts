@@ -5,6 +5,7 @@
  * blocks, because each keeps one read transaction for a whole turn of the event loop.
  */
 import { watchOtherProcesses } from "@coracle/base/lmdb";
+import { open } from "lmdb";
 import { areEqual, EMPTY } from "../bytes/bytes.ts";
 import { EvmError } from "../errors.ts";
 import { CheckedFile } from "../lmdb/file.ts";
@@ -78,8 +79,17 @@ export function openDisk({
   manualRefresh,
   queue,
 }: DiskOptions): DiskStorage {
-  const options = { path: dir, noSubdir: false, maxDbs: 4, maxReaders: 256, noSync: isTemporary };
-  const env = openLmdb<Bytes, RowKey>({ ...SHARED_OPTIONS, ...WRITE_BEHIND_OPTIONS, ...options }, !readOnly);
+  const env = openLmdb(dir, readOnly ? "reader" : "writer", () =>
+    open<Bytes, RowKey>({
+      ...SHARED_OPTIONS,
+      ...WRITE_BEHIND_OPTIONS,
+      path: dir,
+      noSubdir: false,
+      maxDbs: 4,
+      maxReaders: 256,
+      noSync: isTemporary,
+    }),
+  );
   const file = CheckedFile.of(env, { dir, tables: STATE_TABLES, isReadOnly: readOnly });
   const rows = new CheckedTable(file, "rows", env.openDB({ ...ROWS, name: "rows" }) as RawTable<RowKey>, rowKeyBytes);
   const stopWatching = readOnly ? undefined : watchOtherProcesses(env);

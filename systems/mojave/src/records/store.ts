@@ -3,6 +3,7 @@
 import type { Pace } from "@coracle/base/integrity";
 import { watchOtherProcesses } from "@coracle/base/lmdb";
 import { type Bytes, openLmdb, WRITE_BEHIND_OPTIONS, WriteBehind, WriteQueue, withChecksum } from "@coracle/evm";
+import { open } from "lmdb";
 import { MojaveError } from "../errors.ts";
 import { FORMAT_KEY, FORMAT_ROW, RecordsFile, type Table } from "./file.ts";
 import type { ListOptions, NamedValue, NameRange, RecordChange, RecordStore } from "./records.ts";
@@ -35,14 +36,16 @@ export function openRecords(
   dir: string,
   { isTemporary = false, isReadOnly = false, queue = new WriteQueue() }: RecordOptions = {},
 ): StoredRecords {
-  const db = openLmdb<Buffer, Bytes>({
-    path: dir,
-    encoding: "binary",
-    keyEncoding: "binary",
-    noSync: isTemporary,
-    readOnly: isReadOnly,
-    ...WRITE_BEHIND_OPTIONS,
-  });
+  const db = openLmdb(dir, isReadOnly ? "reader" : "writer", () =>
+    open<Buffer, Bytes>({
+      path: dir,
+      encoding: "binary",
+      keyEncoding: "binary",
+      noSync: isTemporary,
+      readOnly: isReadOnly,
+      ...WRITE_BEHIND_OPTIONS,
+    }),
+  );
   try {
     const file = new RecordsFile(db, dir, isReadOnly);
     return new LmdbRecords(db, file, new WriteBehind(db, { queue, dir, isTemporary }), queue, isReadOnly);
