@@ -16,6 +16,7 @@ export type {
 export { verifyChecksum, withChecksum } from "../lmdb/checksum.ts";
 export { reportDamage, watchDamage } from "../lmdb/damage.ts";
 export { CheckedFile } from "../lmdb/file.ts";
+export { openLmdb } from "../lmdb/open.ts";
 export type { CheckedTable } from "../lmdb/table.ts";
 export { WRITE_BEHIND_OPTIONS, WriteBehind } from "../lmdb/write-behind.ts";
 export { WriteQueue } from "../lmdb/write-queue.ts";
