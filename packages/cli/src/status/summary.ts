@@ -291,10 +291,10 @@ export function summaryText(summary: Summary): string {
   reasons.push(...(summary.unmadePods ?? []).map((line) => `  ${line}`));
   const { standby, succession } = summary;
   const connect = standby || succession?.successor || succession?.closedReason ? [] : connectLines(summary.addresses);
-  // The members of a standby scrub their own files, which are empty. That says nothing about the copies.
   // The shards' own text would advise a restore, which a standby refuses.
   const hasStandbyAdvice = summary.advice?.some(({ problem }) => problem === "standby-disks");
   const showsShards = !standby || (Boolean(summary.shards?.problems.length) && !hasStandbyAdvice);
+  // The members of a standby scrub their own files, which are empty. That says nothing about the copies.
   const showsData = !standby || summary.data?.some(({ problem }) => problem);
   const facts = [
     ...(summary.releases?.length ? [releaseLine(summary.releases)] : []),
