@@ -5,6 +5,7 @@ import { until } from "@coracle/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Client, callOnce } from "../src/client/client.ts";
 import { shaOf } from "../src/server/scripts/script.ts";
+import { Drain } from "../src/server/switchover/drain.ts";
 import { Tunnel } from "../src/server/switchover/tunnel.ts";
 import { Group, type Member } from "./support/group.ts";
 import { callOn } from "./support/shards.ts";
@@ -110,6 +111,22 @@ describe("while the former primary relays", () => {
     expect(await popped).toEqual([expect.stringContaining("one"), ":1"]);
     expect(await callOn(second, "PUBLISH", "news", "extra")).toBe(1);
     expect((await subscriber.sendLine("ping"))[0]).toContain("extra");
+  });
+
+  it("a connection counts as a fetcher if it was blocked, or begins with a blocking command", async () => {
+    const first = await group.settled();
+    using blocked = await connectTo(first);
+    blocked.send("client setname blocked; brpop none 0");
+    await untilBlocked(first);
+    const add = vi.spyOn(Drain.prototype, "add");
+    onTestFinished(() => add.mockRestore());
+    await switchOver();
+    for (const command of ["blpop none 0.01", "lpop none"]) {
+      using late = await connectTo(first);
+      await late.sendLine(`client setname ${command.split(" ")[0]}; ${command}`);
+    }
+    const fetchers = add.mock.calls.flatMap(([{ session }]) => (session.client.isFetcher ? [session.name] : []));
+    expect(fetchers).toEqual(["blocked", "blpop"]);
   });
 
   it("new clients are served, also with large values, while tools get MOVED and the true role", async () => {

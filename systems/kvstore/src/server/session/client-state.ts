@@ -21,6 +21,8 @@ export class ClientState {
   knowsMembers = false;
   /** Whether its connection comes through a former primary (../switchover). */
   isRelayed = false;
+  /** Whether the command that a switchover has last held is a blocking one, such as BRPOP (../switchover/drain.ts). */
+  isFetcher = false;
   /** When the current command began to block, perhaps at a former primary. */
   blockedSince: number | undefined;
   /** The disconnect makes it ask for the role again. StackExchange.Redis would otherwise ask up to a minute later. */

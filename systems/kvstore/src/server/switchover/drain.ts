@@ -2,6 +2,11 @@
  * The time after a switchover in which the former primary relays clients. Nothing tells a pod when all nodes have
  * updated a Service, so the first half only waits for that. In the second, connections are closed at harmless moments.
  *
+ * Even an idle connection can close just as its client sends a command. A worker such as Celery's then drops all its
+ * connections, and with them a job that it has popped but not recorded, or that is just being popped. So the order is:
+ * fetchers, which are the connections that block, then the others, then subscribers. A fetcher goes between two pops,
+ * and its worker then has no job to lose.
+ *
  * A slow successor must finish with all relayed clients before any connects again. Otherwise the first bury it, and the
  * time runs out for the others' replies. So each one's last reply is held back until then.
  */
@@ -49,11 +54,10 @@ const STALLED_MS_PER_RELAY = 3;
 const OVERTIME_MS = 8000;
 /** For the replies that are due when the time is up. A client that loses one may send its write again. */
 const LAST_REPLIES_MS = 5000;
-/**
- * Subscribers go this much later than all others. A worker that loses its subscription may drop all its connections, as
- * Celery's does, and with them a job that is just being popped for it.
- */
-const SUBSCRIBER_DELAY_MS = 1000;
+/** Between the last fetcher and the others, and between those and the subscribers. */
+const STAGGER_MS = 1000;
+/** A fetcher may block for ever. With the default duration, this leaves the others and the subscribers a second each. */
+const MAX_FETCHERS_SHARE = 0.3;
 /** So many connections move in one round trip. That doubles, unless it took `QUICK_MS` and clients give up. */
 const MIN_MOVES = 8;
 /** The successor sets them up in one turn. */
@@ -72,6 +76,9 @@ export class Drain {
   readonly #relays = new Set<Relay>();
   #waiting: MovableConnection[] = [];
   readonly #closesFrom: number;
+  /** When connections that are no fetchers may close, as far as is known yet, and at the latest. */
+  #othersCloseFrom: number;
+  readonly #fetchersDueAt: number;
   #endsAt: number;
   /** When a relay was last open that is no subscriber's. */
   #othersSeenAt = 0;
@@ -90,6 +97,8 @@ export class Drain {
     this.#onStorm = onStorm;
     this.#tunnel = tunnel;
     this.#closesFrom = performance.now() + durationMs / 2;
+    this.#othersCloseFrom = this.#closesFrom;
+    this.#fetchersDueAt = this.#closesFrom + durationMs * MAX_FETCHERS_SHARE;
     this.#endsAt = performance.now() + durationMs;
   }
 
@@ -143,7 +152,9 @@ export class Drain {
     stopMessages(session);
     session.transaction.end();
     const closesFrom = Math.max(this.#closesFrom, performance.now() + MIN_RELAY_MS);
-    this.#relays.add(new Relay(detached.socket, detached.unanswered, this.#tunnel.open(saved), closesFrom));
+    const relay = new Relay(detached.socket, detached.unanswered, this.#tunnel.open(saved), closesFrom);
+    relay.isFetcher = session.client.isFetcher;
+    this.#relays.add(relay);
     return true;
   }
 
@@ -154,13 +165,13 @@ export class Drain {
     this.#endsWhenUnused = true;
   }
 
-  /** Resolves when no more clients should be added. Calls `onHalfTime` once, unless it ends before. */
-  async run(onHalfTime: () => void): Promise<void> {
+  /** Resolves when no more clients should be added. Calls `onClosing` once idle ones may close, unless it ends before. */
+  async run(onClosing: () => void): Promise<void> {
     let usedAt: number | undefined;
     while (!this.#tunnel.isClosed && performance.now() < this.#endsAt) {
       const now = await this.#check();
-      if (now < this.#closesFrom) continue;
-      if (usedAt === undefined) onHalfTime();
+      if (now < this.#othersCloseFrom) continue;
+      if (usedAt === undefined) onClosing();
       if (usedAt === undefined || this.#relays.size > 0 || this.#isMoving) usedAt = now;
       if (this.#endsWhenUnused && now - usedAt >= RECONNECT_MS) return;
     }
@@ -188,24 +199,37 @@ export class Drain {
     await afterInput();
     const now = performance.now();
     for (const relay of this.#relays) if (relay.isClosed) this.#relays.delete(relay);
+    this.#waitForFetchers(now);
     if (this.#isSlow && now >= this.#closesFrom) this.#holdLastReplies(now);
     if (!this.#held) for (const relay of this.#closable()) relay.closeIfQuiet(now);
     return now;
   }
 
-  #holdLastReplies(now: number): void {
+  #waitForFetchers(now: number): void {
     const relays = [...this.#relays];
+    if (!relays.some(({ isFetcher }) => isFetcher)) return;
+    this.#othersCloseFrom = Math.max(this.#closesFrom, Math.min(now + STAGGER_MS, this.#fetchersDueAt));
+    for (const relay of relays) if (!relay.isFetcher) relay.keepOpenUntil(this.#othersCloseFrom);
+  }
+
+  /** First those of the fetchers, which must be gone before the others' turn, and then those of all. */
+  #holdLastReplies(now: number): void {
+    const isFetchersTurn = now < this.#othersCloseFrom;
+    const relays = [...this.#relays].filter(({ isFetcher }) => isFetcher || !isFetchersTurn);
     const count = relays.filter(({ hasLeftPrimary }) => hasLeftPrimary).length;
     if (count !== this.#held?.count) this.#held = { count, changedAt: now };
     const isWorthIt = !this.#isStorm && relays.length + this.#waiting.length >= MIN_HELD_RELAYS;
     const isBusy = this.#isMoving || relays.some((relay) => relay.isBusy);
-    if (isWorthIt && isBusy && now - this.#held.changedAt < STALLED_MS + STALLED_MS_PER_RELAY * relays.length)
-      for (const relay of relays) relay.holdLastReply();
-    else this.#release();
+    const stalledAt = this.#held.changedAt + STALLED_MS + STALLED_MS_PER_RELAY * relays.length;
+    const endsAt = isFetchersTurn ? Math.min(stalledAt, this.#fetchersDueAt - STAGGER_MS) : stalledAt;
+    if (isWorthIt && isBusy && now < endsAt) for (const relay of relays) relay.holdLastReply();
+    else {
+      this.#release();
+      this.#isSlow = isFetchersTurn;
+    }
   }
 
   #release(): void {
-    this.#isSlow = false;
     this.#held = undefined;
     for (const relay of this.#relays) relay.release();
   }
@@ -213,6 +237,6 @@ export class Drain {
   #closable(): Iterable<Relay> {
     const others = [...this.#relays].filter(({ isSubscriber }) => !isSubscriber);
     if (others.length > 0) this.#othersSeenAt = performance.now();
-    return performance.now() - this.#othersSeenAt < SUBSCRIBER_DELAY_MS ? others : this.#relays;
+    return performance.now() - this.#othersSeenAt < STAGGER_MS ? others : this.#relays;
   }
 }

@@ -7,7 +7,7 @@ import { EMPTY, fromLatin1, latin1 } from "../../buffers.ts";
 import { type Reply, ReplyError } from "../../reply.ts";
 import { parseInline } from "../../resp/inline.ts";
 import type { Request } from "../../resp/parser.ts";
-import { type Args, fullNameOf } from "../command.ts";
+import { type Args, fullNameOf, hasFlag } from "../command.ts";
 import { type Call, mayBlock } from "../session/call.ts";
 import type { ChannelKind } from "../session/channels.ts";
 import { isPlainClient, MEMBER_COMMANDS } from "../session/redirects.ts";
@@ -38,6 +38,12 @@ export function needsPrimary({ server, transaction, isAuthenticated }: Session, 
   const command = server.findCommand(name);
   if (!command || transaction.isOpen) return transaction.isOpen;
   return !LOCAL_COMMANDS.has(command.name) && !LOCAL_COMMANDS.has(fullNameOf(command, args));
+}
+
+export function isBlocking({ server }: Session, next: Request | Call): boolean {
+  if ("reply" in next) return false;
+  const command = server.findCommand(("line" in next ? wordsOf(next.line) : next).name);
+  return command !== undefined && hasFlag(command, "blocking");
 }
 
 function wordsOf(line: Buffer): { readonly name: string; readonly args: Args } {

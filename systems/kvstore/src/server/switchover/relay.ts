@@ -14,9 +14,10 @@ const LINGER_MS = 1000;
 
 export class Relay {
   isSubscriber = false;
+  isFetcher = false;
   readonly #client: Duplex;
   readonly #primary: TunnelStream;
-  readonly #closesFrom: number;
+  #closesFrom: number;
   #restingSince: number | undefined;
   #isEnding = false;
   #holdsLastReply = false;
@@ -64,6 +65,10 @@ export class Relay {
   release(): void {
     this.#holdsLastReply = false;
     if (this.hasLeftPrimary) this.#close();
+  }
+
+  keepOpenUntil(time: number): void {
+    this.#closesFrom = Math.max(this.#closesFrom, time);
   }
 
   closeIfQuiet(now: number): void {

@@ -29,7 +29,14 @@ import type { ServerContext } from "../session/context.ts";
 import { disconnectIfRevoked } from "../session/revoked.ts";
 import type { Session } from "../session/session.ts";
 import { Drain, dropAbandoned, type MovableConnection } from "./drain.ts";
-import { canMove, needsPrimary, restoreSession, type SavedSession, wereInterrupted } from "./moved-session.ts";
+import {
+  canMove,
+  isBlocking,
+  needsPrimary,
+  restoreSession,
+  type SavedSession,
+  wereInterrupted,
+} from "./moved-session.ts";
 import type { Tunnel, TunnelStream } from "./tunnel.ts";
 import { type Readiness, Tunnels } from "./tunnels.ts";
 
@@ -91,9 +98,11 @@ export class Switchover implements HandoverHooks {
     return this.isOn && canMove(session);
   }
 
-  /** Whether the connection must stop before this command, and call `park`. */
+  /** Whether the connection must stop before this command, and call `park`. Notes whether it is a fetcher's. */
   holds(session: Session, next: Request | Call): boolean {
-    return this.keeps(session) && needsPrimary(session, next);
+    if (!this.keeps(session) || !needsPrimary(session, next)) return false;
+    session.client.isFetcher = isBlocking(session, next);
+    return true;
   }
 
   /** Whether the connection must drop these replies, and take up the calls again. */
