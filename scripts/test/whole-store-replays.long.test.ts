@@ -26,6 +26,8 @@ it.each([
   ["whitewater", "move agent-off empty-all:restore agent-on move empty-all:accept"],
   ["whitewater", "empty-standby:3 move agent-off empty-most:0 agent-on reinstall:1 members:4 empty-most:1!kill"],
   ["whitewater", "move wait:20 move reinstall:1"],
+  ["whitewater", "restore-closed"],
+  ["kvstore", "restore-closed"],
   ["kvstore", "members:4 snapshot empty-all:restore reshard:2 old-shard:restore,0,1 old-shard:accept,0,1"],
   ["kvstore", "reshard:2 copy-one:2,0 reshard:1 move"],
   ["kvstore", "empty-standby:3 reinstall:0,written standby move"],

@@ -104,7 +104,9 @@ export async function operate(life: Life, given: readonly string[], intent: Inte
     if (result.isOk || (mishap && intent.endsAtMishap)) return result;
     const remedy = remedyFor(result, intent);
     if (remedy?.action === "follow-status") return result;
-    if (remedy?.action === "run-first") for (const line of remedy.commands) await runInShell(life, line);
+    if (remedy?.action === "run-first")
+      for (const line of remedy.commands)
+        await (/\bkubectl /.test(line) ? runInShell(life, line) : operate(life, [...wordsOf(line), "--yes"]));
     const flags = remedy?.action === "add-flags" ? remedy.flags : undefined;
     if (flags && intent.isComplete)
       life.report("advice", `coracle ${words.join(" ")} needs ${flags.join(" ")}:\n${result.output.slice(-800)}`);

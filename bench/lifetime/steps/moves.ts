@@ -9,6 +9,7 @@ import { attempt, operate, reshard, runInShell, wordsOf } from "./commands.ts";
 import { emptyDisks, withFault } from "./disks.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { upAgain } from "./operator.ts";
+import { restore } from "./restores.ts";
 import { Site } from "./site.ts";
 import type { Step } from "./table.ts";
 
@@ -125,6 +126,18 @@ export const MOVES: Readonly<Record<string, Step>> = {
       await changePlaces(life, await life.site.replicas());
     },
     { kind: "move" },
+  ),
+  /** After a move, the promoted store is lost, and its backups are restored over the closed one. */
+  "restore-closed": step(
+    async (life) => {
+      const { system } = life.site;
+      const there = await follow(life);
+      const { store } = JSON.parse((await operate(there, promote(life, "--planned"))).stdout) as PromoteResult;
+      await sleep(STATUS_PAUSE_MS);
+      await operate(there, ["down", system, "--delete-data", "--no-backup", "--yes"]);
+      await restore(life, ["restore", system, "--store", store ?? "", "--backup-key", KEY_FILE]);
+    },
+    { swarmWeight: 0 },
   ),
   /** The command or the standby's agent is killed, and the command is not repeated, unless a status says so. */
   "abandon-move": step(

@@ -25,7 +25,7 @@ import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects/objects.ts";
-import { refuseStandby } from "../standby/refuse.ts";
+import { adviseIfClosed, commandFor, refuseStandby } from "../standby/refuse.ts";
 import { witnessedLossOf } from "../status/recovery.ts";
 import { commandsFor, OLD_PVCS_CAUTION } from "../status/witness.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
@@ -79,6 +79,7 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
     ),
   ).catch((error: Error) => {
     error.message += copyLines;
+    adviseIfClosed(error, commandFor(call, deployment, "promote"), (call.options as RestoreFlags).backupKey);
     throw error;
   });
 

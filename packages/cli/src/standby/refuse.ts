@@ -1,4 +1,6 @@
 /** What commands say that need a store which serves, or a system that has a standby. */
+import { withRemedies } from "@coracle/base";
+import { quoted } from "@coracle/base/quote";
 import { askStandby, findAgent } from "../backups/agent.ts";
 import { connect } from "../connection/connect.ts";
 import { namespaceOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
@@ -28,6 +30,17 @@ export async function refuseStandby(
   throw usageError(
     `${placeOf(deployment)} is a standby, which ${reason}. Nothing was changed. To make it serve: ${commandFor(clusterRef, deployment, "promote")}`,
   );
+}
+
+/** The members of both stores begin their refusal so. On its way through the agent's pod, it keeps only its text. */
+const CLOSED_REFUSAL = "this store is closed: ";
+
+/** A closed store takes no restore. If that is the error, adds how to open it. Only the user can keep its clients away. */
+export function adviseIfClosed(error: Error, promote: string, backupKey: string | undefined): void {
+  if (!error.message.includes(CLOSED_REFUSAL)) return;
+  const command = `${promote} --close-other-store${backupKey === undefined ? "" : ` --backup-key ${quoted(backupKey)}`}`;
+  error.message += `\nA closed store takes no restore. Keep clients away, since it has older data. Then open it, which closes the other store, and restore again:\n  ${command}`;
+  withRemedies(error, { action: "run-first", commands: [command] });
 }
 
 /** Leaves all other problems to the drill, which records them. */
