@@ -499,6 +499,15 @@ describe("the in-sync set", () => {
     node.ack("b", 5, 11);
     expect(node.step({ type: "tick" }).record).toMatchObject({ members: ["a", "b"] });
   });
+
+  it("warns of such a member once, although it also refuses heartbeats", () => {
+    const node = new Stepper();
+    node.lead(5, ["a"]);
+    const warnings = ["foreign", "unprobed", "foreign"].flatMap(
+      (reason) => node.receive("b", { type: "refuse", reason, epoch: 1 }).warnings,
+    );
+    expect(warnings).toEqual(["b holds another cluster's data and is left out"]);
+  });
 });
 
 it("commits stop waiting for a replica that died while the write that added it failed", () => {

@@ -143,7 +143,8 @@ function onRefuse(step: Step, from: string, { reason, epoch, histories, committe
   }
   if (reason === "foreign" && !replica.isForeign)
     step.out.warnings.push(`${from} holds another cluster's data and is left out`);
-  replica.isForeign = reason === "foreign";
+  // A member with other data answers a heartbeat with `unprobed` too.
+  if (reason !== "unprobed") replica.isForeign = reason === "foreign";
   replica.roundTripMs = 0;
   if (replica.state === "streaming") replica.state = "probing";
   if (reason !== "halted") return;
