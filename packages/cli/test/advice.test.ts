@@ -1,12 +1,12 @@
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 import { findPodless } from "../src/deployment/podless-claims.ts";
+import { foreignMembersOf } from "../src/emergency/foreign-disks.ts";
 import { shardByName } from "../src/emergency/groups.ts";
 import { planLoss, planSkip, planWriteOff, silenceRefusal } from "../src/emergency/plan.ts";
 import { pendingService } from "../src/emergency/serving.ts";
 import { CliError } from "../src/errors.ts";
 import { adviceFor, withAdvice } from "../src/status/advice.ts";
-import { foreignMembersOf } from "../src/status/foreign-disks.ts";
 import { dataLossOf } from "../src/status/witness.ts";
 
 const IN_SYNC = "coracle.dev/in-sync";

@@ -115,14 +115,16 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
   const advice = `An annotation that was set stays, and members may still act on it. See: ${hint("status", call, deployment)}`;
   // First, so that the rollout goes on if this command does not.
   const isRollingOut = emergency.mayBeginAnew && (await endStandbySetting(deployment, context.log));
-  await markingAbandoned(deployment, claims, () =>
+  const unusable = await markingAbandoned(deployment, claims, () =>
     runAdvised(emergency.title, advice, (log) => carryOut(withLog(context, log), deployment, steps)),
   );
-  if (isStandby)
-    return output.result(
-      { ...report, kept },
-      () => `Ready again: ${membersIn(steps).join(", ")}. To see how it follows: ${hint("status", call, deployment)}`,
+  const ready = membersIn(steps).filter((member) => !unusable.includes(member));
+  const leftOut = `${unusable.join(", ")} can't join them on the present disk. See: ${hint("status", call, deployment)}`;
+  const finish = (next: string): void =>
+    output.result({ ...report, kept, unusable }, () =>
+      [`Ready again: ${ready.join(", ")}. ${next}`, ...(unusable.length > 0 ? [leftOut] : [])].join("\n"),
     );
+  if (isStandby) return finish(`To see how it follows: ${hint("status", call, deployment)}`);
   if (isRollingOut) await waitUntilServing(deployment, async () => {}, { timeoutMs, report: context.log });
   if (heir !== undefined) await serveLostSlots(call, context, deployment, heir);
   const confirm = async (): Promise<void> => {
@@ -131,14 +133,11 @@ async function run(call: CommandContext, name: string, emergency: Emergency): Pr
     if (agent && !(await checkNotReplaced(() => askAgent(agent)))) writeErr(`${NOT_CHECKED}\n`);
   };
   await confirm().catch((cause: unknown) => {
-    const outcome = `${membersIn(steps).join(", ")} went on, but the store does not serve.`;
+    const outcome = `${ready.join(", ")} went on, but the store does not serve.`;
     const text = `${outcome} ${messageOf(cause)}\nSee: ${hint("status", call, deployment)}`;
     throw withRemedies(new CliError(text, { cause }), { action: "follow-status" });
   });
-  output.result(
-    { ...report, kept },
-    () => `Ready again: ${membersIn(steps).join(", ")}. To check their data: ${hint("verify", call, deployment)}`,
-  );
+  finish(`To check their data: ${hint("verify", call, deployment)}`);
 }
 
 async function check(call: CommandContext, deployment: SystemDeployment, emergency: Emergency) {
@@ -168,12 +167,12 @@ async function keep({ home }: CommandContext, context: BackupContext, steps: rea
   return kept;
 }
 
-async function carryOut(context: BackupContext, deployment: SystemDeployment, steps: readonly Step[]): Promise<void> {
+async function carryOut(context: BackupContext, deployment: SystemDeployment, steps: readonly Step[]) {
   for (const step of steps) {
     await annotate(context, step);
     if (step.needsRestart) await restart(context, step);
   }
-  await untilServing(context, deployment, membersIn(steps));
+  return untilServing(context, deployment, steps);
 }
 
 const membersIn = (steps: readonly Step[]): string[] => steps.flatMap(({ members }) => members);
@@ -203,9 +202,9 @@ async function serveLostSlots(
 }
 
 /** The advice follows an error or an interrupt. */
-const runAdvised = (title: string, advice: string, work: (log: BackupContext["log"]) => Promise<void>): Promise<void> =>
+const runAdvised = <T>(title: string, advice: string, work: (log: BackupContext["log"]) => Promise<T>): Promise<T> =>
   adviseOnInterrupt(advice, () => runStep(title, work)).catch((cause: unknown) => {
-    throw new CliError(`${messageOf(cause)}\n${advice}`, { cause });
+    throw withRemedies(new CliError(`${messageOf(cause)}\n${advice}`, { cause }), { action: "follow-status" });
   });
 
 function stepLines({ kind, name, annotations, findings, silent, opening, needsRestart }: Step): string[] {

@@ -9,13 +9,13 @@ import { getCurrent, ofKind, podsOf, type SystemDeployment } from "../deployment
 import { findDeployment } from "../deployment/find-deployment.ts";
 import { claimNames, deleteCommand, podlessClaimsOf } from "../deployment/podless-claims.ts";
 import { findSystem } from "../deployment/systems.ts";
+import { foreignMembersOf } from "../emergency/foreign-disks.ts";
 import { answersOf, surveyFrom } from "../emergency/survey.ts";
 import { CliError, usageError } from "../errors.ts";
 import { targetFlags } from "../hints.ts";
 import { scaleWarning } from "../scale-warning.ts";
 import { shardsOf, shardsState } from "../shards.ts";
 import { adviceLines, foreignShards } from "../status/advice.ts";
-import { foreignMembersOf } from "../status/foreign-disks.ts";
 import { type Commands, commandsFor } from "../status/witness.ts";
 import { numberOption, timeoutOption } from "../terminal/options.ts";
 import { runStep } from "../terminal/progress.ts";

@@ -4,13 +4,16 @@ import { ifFound, type KubeObject, type Resource, resources } from "@coracle/kub
 import type { SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { ignoring } from "../objects/objects.ts";
-import { inSyncIn } from "./groups.ts";
+import { foreignMembersOf, ownCodeOf } from "./foreign-disks.ts";
+import { inSyncIn, namesOf } from "./groups.ts";
 import { hasNoComplaint } from "./serving.ts";
-import { surveyOf } from "./survey.ts";
+import { answersOf, surveyFrom } from "./survey.ts";
 import type { Member, Step } from "./types.ts";
 
 const TYPES: Readonly<Record<Step["kind"], Resource>> = { configmap: resources.configMaps, lease: resources.leases };
 const MAX_ATTEMPTS = 5;
+/** A member that has not seen the consent yet describes its disk as before. So it must go on doing that for this long. */
+const UNUSABLE_MS = 10_000;
 
 export const objectOf = ({ kube, namespace }: BackupContext, { kind, name }: Step): Promise<KubeObject> =>
   kube.get(TYPES[kind], name, { namespace });
@@ -34,18 +37,30 @@ export async function restart({ kube, namespace }: BackupContext, { members }: S
 
 const serves = (member: Member): boolean => member.hasAnswered && hasNoComplaint(member);
 
+/** Resolves with the members that will never serve, since their disks can't join those that do. */
 export async function untilServing(
   context: BackupContext,
   deployment: SystemDeployment,
-  names: readonly string[],
-): Promise<void> {
+  steps: readonly Step[],
+): Promise<readonly string[]> {
+  const names = steps.flatMap(({ members }) => members);
   let pending = names;
-  const doAllServe = async (): Promise<boolean> => {
-    const members = (await surveyOf(deployment)).members.filter(({ name }) => names.includes(name));
+  let hopefulAt = performance.now();
+  const isSettled = async (): Promise<boolean> => {
+    const answers = await answersOf(deployment);
+    const survey = await surveyFrom(deployment, answers);
+    const members = survey.members.filter(({ name }) => names.includes(name));
     const refuser = members.find(({ problem = "" }) => /it is not skipped, because \S+ has applied it$/.test(problem));
     if (refuser) throw new CliError(`${refuser.name}: ${refuser.problem}.`);
     pending = names.filter((name) => !members.some((each) => each.name === name && serves(each)));
-    return pending.length === 0;
+    if (pending.length === 0) return true;
+    const doAllGroupsServe = steps.every((step) => step.members.some((name) => !pending.includes(name)));
+    const unusable = doAllGroupsServe
+      ? namesOf([...(await foreignMembersOf(deployment, survey, answers)), ...members.filter(ownCodeOf)])
+      : [];
+    if (pending.some((name) => !unusable.includes(name))) hopefulAt = performance.now();
+    return performance.now() - hopefulAt >= UNUSABLE_MS;
   };
-  await waitFor(context, () => `${pending.join(", ")} to serve`, doAllServe);
+  await waitFor(context, () => `${pending.join(", ")} to serve`, isSettled);
+  return pending;
 }

@@ -3,13 +3,13 @@ import { formatCount, withRemedies } from "@coracle/base";
 import { type DiskCode, isOutsideShard, type LostQuorum } from "@coracle/base/integrity";
 import type { ShardsReport } from "@coracle/kube/shards";
 import { claimNames } from "../deployment/podless-claims.ts";
+import { ownCodeOf } from "../emergency/foreign-disks.ts";
 import { groupsOf, inSyncIn, leaseOfShard, namesOf } from "../emergency/groups.ts";
 import { planSkip } from "../emergency/plan.ts";
 import type { LeftClaim, Member, Survey } from "../emergency/types.ts";
 import { CliError } from "../errors.ts";
 import type { SalvageCommands } from "../integrity/lost-majority.ts";
 import { stuckEntryIn } from "../member-consent.ts";
-import { ownCodeOf } from "./foreign-disks.ts";
 import { type Commands, type DataLoss, OLD_PVCS_CAUTION, restoreCommand } from "./witness.ts";
 
 export interface Advice {

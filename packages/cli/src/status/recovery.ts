@@ -4,12 +4,12 @@ import { isPodReady } from "@coracle/kube";
 import type { ShardsReport } from "@coracle/kube/shards";
 import type { SystemDeployment } from "../deployment/deployment.ts";
 import { claimNames } from "../deployment/podless-claims.ts";
+import { foreignMembersOf } from "../emergency/foreign-disks.ts";
 import { type Answers, answersOf, surveyFrom } from "../emergency/survey.ts";
 import type { ClusterRef } from "../hints.ts";
 import { salvageCommands } from "../integrity/lost-majority.ts";
 import { dataAdvice, skipAdvice } from "../integrity/status.ts";
 import { type Advice, adviceFor } from "./advice.ts";
-import { foreignMembersOf } from "./foreign-disks.ts";
 import { type Commands, type DataLoss, dataLossOf, type ReportedPod, reportedLossOf } from "./witness.ts";
 
 export interface Recovery {

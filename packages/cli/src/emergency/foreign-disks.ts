@@ -3,9 +3,9 @@ import { type DiskCode, isDiskCode } from "@coracle/base/integrity";
 import { mainContainerName, nameOf } from "@coracle/kube";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import type { SystemDeployment } from "../deployment/deployment.ts";
-import type { Answers } from "../emergency/survey.ts";
-import type { Member, Survey } from "../emergency/types.ts";
 import { readLog } from "../objects/objects.ts";
+import type { Answers } from "./survey.ts";
+import type { Member, Survey } from "./types.ts";
 
 /** Members of 0.4.0 report no codes, only these words. */
 const RELEASED_WORDS: readonly (readonly [DiskCode, RegExp])[] = [
