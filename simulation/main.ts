@@ -2,8 +2,10 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { messageOf } from "@coracle/base";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULTS } from "../bench/lifetime/steps/life.ts";
+import { parseSequence } from "../bench/lifetime/steps/sequence.ts";
 import { bundlePrograms } from "./bundle.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Order, Result } from "./operator.ts";
@@ -16,7 +18,16 @@ const WRONG_CALL = 2;
 
 function count(text: string): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("It must be a number.");
+  throw new InvalidArgumentError("It must be a number, 0 or more.");
+}
+
+function knownSteps(text: string): string {
+  try {
+    parseSequence(text);
+    return text;
+  } catch (error) {
+    throw new InvalidArgumentError(messageOf(error));
+  }
 }
 
 const options = new Command("npm run simulate --")
@@ -27,7 +38,7 @@ const options = new Command("npm run simulate --")
   .option("--seed <number>", "the first seed (default: a random one)", count)
   .option("--seeds <number>", "run at least so many", count, 1)
   .option("--steps <number>", "how many steps each seed draws", count, 40)
-  .option("--play <steps>", "these steps instead, as a run has printed them")
+  .option("--play <steps>", "these steps instead, as a run has printed them", knownSteps)
   .option("--no-shrink", "don't look for fewer steps that show a fault")
   .option("--keep-going", "go on with the next seed after a fault")
   .exitOverride(({ exitCode }) => process.exit(exitCode && WRONG_CALL))
@@ -63,6 +74,11 @@ async function play(seed: number, steps = options.play ?? "") {
     process.exit(WRONG_CALL);
   }
   const { played, faults, names } = JSON.parse(stdout) as Result;
+  const unplayable = options.play !== undefined && faults.find(({ kind }) => kind === "input");
+  if (unplayable) {
+    console.error(`Step ${played.length}, ${played.at(-1)}, can't be played. ${unplayable.text}`);
+    process.exit(WRONG_CALL);
+  }
   const findings = [
     ...crashes.map((text) => `A process has crashed.\n${text}`),
     ...faults.map(({ kind, text }) => `After step ${played.length}, ${FAULTS[kind]}.\n${text}`),
@@ -104,6 +120,12 @@ function save(seed: number, transcript: string): void {
 
 const pairs = new Pairs();
 let [steps, coverage] = [0, ""];
+// Also after an interrupt.
+process.on("exit", () => {
+  if (coverage) console.log(`${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.\n${coverage}`);
+});
+if (options.minutes !== undefined)
+  console.error(`Searching from seed ${firstSeed}. Each seed prints a line at its end, which may take minutes.`);
 for (let seed = firstSeed; seed < firstSeed + options.seeds || process.uptime() < 60 * (options.minutes ?? 0); seed++) {
   const result = await play(seed);
   const { played, names, finding, trace, virtualMs } = result;
@@ -123,5 +145,4 @@ for (let seed = firstSeed; seed < firstSeed + options.seeds || process.uptime() 
   if (finding && !options.keepGoing) break;
 }
 
-if (coverage) console.log(`${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.\n${coverage}`);
 process.exit();

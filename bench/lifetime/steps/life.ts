@@ -14,6 +14,7 @@ export const FAULTS = {
   advice: "the advised restore did not work as it was printed",
   command: "a command kept failing, although its advice was followed",
   untrue: "an exit code or `status` has said what is not so",
+  input: "the given steps can't be played",
 };
 
 export type FaultKind = keyof typeof FAULTS;

@@ -10,7 +10,7 @@ import { apply } from "../cluster.ts";
 import { readKustomization } from "../manifests.ts";
 import { findLeader, killAgent, killLeader, operate, reshard } from "./commands.ts";
 import { appendBadEntry, copyOne, emptyMost, flipBit, revertAll, revertOne, takeSnapshot } from "./disks.ts";
-import { KEY_FILE, type Life, type Loss, type Mishap } from "./life.ts";
+import { Fault, KEY_FILE, type Life, type Loss, type Mishap } from "./life.ts";
 import { MOVES } from "./moves.ts";
 import { recover, reinstall, upAgain } from "./operator.ts";
 import { restore } from "./restores.ts";
@@ -59,11 +59,14 @@ export interface Step {
   run(life: Life, args: readonly Argument[], mishap?: Mishap): Promise<unknown>;
 }
 
-function nthLast<T>(list: readonly T[], back: Argument = 0): T {
+/** `list` has what the steps named `maker` have left. */
+function nthLast<T>(list: readonly T[], maker: string, back: Argument = 0): T {
   const found = list.at(-1 - Number(back));
-  if (found === undefined) throw new RangeError(`This step needs ${Number(back) + 1} earlier ones to go back to.`);
+  if (found === undefined) throw new Fault("input", `Before this step, play ${Number(back) + 1} of "${maker}".`);
   return found;
 }
+
+const snapshotOf = ({ snapshots }: Life, back?: Argument) => nthLast(snapshots, "snapshot", back);
 
 /** Recent ones come more often: theirs is the history that the store has just left. */
 const drawBack = (count: number, random: Random): number => Math.floor(count * random.next() ** 2);
@@ -79,7 +82,7 @@ const command =
     operate(life, [verb, life.site.system], { mishap });
 
 const restoreMoment: Step["run"] = (life, [back], mishap) => {
-  const { timeMs, store } = nthLast(life.archived, Math.min(Number(back ?? 0), life.archived.length - 1));
+  const { timeMs, store } = nthLast(life.archived, "backup", Math.min(Number(back ?? 0), life.archived.length - 1));
   const words = ["restore", life.site.system, "--to-time", formatTime(timeMs), "--backup-key", KEY_FILE];
   return restore(life, words, { mishap, store, targets: life.ledger.at(timeMs) });
 };
@@ -164,7 +167,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     draw: ({ files }, random) => [drawBack(files, random)],
     after: undoable,
     run(life, [back], mishap) {
-      const file = nthLast(life.backupFiles, back);
+      const file = nthLast(life.backupFiles, "backup-file", back);
       const words = ["restore", life.site.system, "--from", file.folder];
       return restore(life, words, { mishap, targets: life.ledger.during(file) });
     },
@@ -209,7 +212,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     weight: 4,
     when: hasSnapshot,
     draw: ({ members, snapshots }, random) => [random.int(members), drawBack(snapshots, random)],
-    run: (life, [ordinal = 0, back]) => revertOne(life, Number(ordinal), nthLast(life.snapshots, back)),
+    run: (life, [ordinal = 0, back]) => revertOne(life, Number(ordinal), snapshotOf(life, back)),
   },
   "empty-one": {
     kind: "alone",
@@ -232,7 +235,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     weight: 6,
     when: hasSnapshot,
     draw: ({ snapshots }, random) => [drawChoice(random), drawBack(snapshots, random)],
-    run: (life, [choice, back]) => revertAll(life, choiceOf(choice), { snapshot: nthLast(life.snapshots, back) }),
+    run: (life, [choice, back]) => revertAll(life, choiceOf(choice), { snapshot: snapshotOf(life, back) }),
   },
   /** Like `old-all`, by an operator who keeps the disks that are replaced. So an abandoned history can come back. */
   "swap-all": {
@@ -244,7 +247,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     draw: ({ snapshots }, random) => [drawChoice(random), drawBack(snapshots, random)],
     after: ({ snapshots }) => ({ snapshots: snapshots + 1 }),
     run: (life, [choice, back]) =>
-      revertAll(life, choiceOf(choice), { snapshot: nthLast(life.snapshots, back), keepsReplaced: true }),
+      revertAll(life, choiceOf(choice), { snapshot: snapshotOf(life, back), keepsReplaced: true }),
   },
   "empty-all": {
     kind: "loss",
@@ -283,7 +286,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
     when: (state) => state.shards === 2 && hasSnapshot(state),
     draw: ({ snapshots }, random) => [drawChoice(random), drawBack(snapshots, random), random.int(2)],
     run: (life, [choice, back, shard = 0]) =>
-      revertAll(life, choiceOf(choice), { snapshot: nthLast(life.snapshots, back), shard: Number(shard) }),
+      revertAll(life, choiceOf(choice), { snapshot: snapshotOf(life, back), shard: Number(shard) }),
   },
   "empty-shard": {
     needs: ["reshard"],
