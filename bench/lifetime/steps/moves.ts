@@ -135,7 +135,11 @@ export const MOVES: Readonly<Record<string, Step>> = {
       const { store } = JSON.parse((await operate(there, promote(life, "--planned"))).stdout) as PromoteResult;
       await sleep(STATUS_PAUSE_MS);
       await operate(there, ["down", system, "--delete-data", "--no-backup", "--yes"]);
-      await restore(life, ["restore", system, "--store", store ?? "", "--backup-key", KEY_FILE]);
+      const words = ["restore", system, "--store", store ?? "", "--backup-key", KEY_FILE];
+      const { isOk, output } = await attempt(life, [...words, "--dry-run"]);
+      if (isOk || !output.includes("--close-other-store"))
+        life.report("untrue", `The dry run has not said that the store must be opened.\n${output}`);
+      await restore(life, words);
     },
     { swarmWeight: 0 },
   ),

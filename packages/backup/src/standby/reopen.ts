@@ -227,7 +227,9 @@ function takeOver(context: ReopenContext, found: Findings, other: Claim, order: 
     outcome: "reopened",
     news: claimOf(context, found),
     closes: other.store,
-    effects: [`${effect}, and its writes are not here.`],
+    effects: [
+      `${effect}, and its writes are not here. To get them, keep clients away, and restore its backups with --store ${other.store}.`,
+    ],
   };
 }
 

@@ -94,8 +94,10 @@ export async function promote(call: CommandContext, [name = ""]: readonly string
     }),
   );
   const seconds = Math.round((performance.now() - startedAt) / 100) / 10;
+  // A restore may follow, which would discard what clients write meanwhile.
+  const lacksWrites = result.outcome === "reopened" && result.closes !== undefined;
   if (result.outcome !== "repeated")
-    writeErr(`${name} serves after ${seconds.toFixed(1)} s. Clients can connect now.\n`);
+    writeErr(`${name} serves after ${seconds.toFixed(1)} s.${lacksWrites ? "" : " Clients can connect now."}\n`);
   const problem = await adviseOnInterrupt("The store serves, and its agent goes on with the backup.", () =>
     step(result.outcome === "promoted" ? "Wait for its first base backup" : "Wait for its backup agent", () =>
       untilArchived(

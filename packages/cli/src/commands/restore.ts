@@ -25,7 +25,7 @@ import { lossesText, refuseUnsafe } from "../losses/find.ts";
 import { type Kept, keepCopies } from "../losses/keep.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects/objects.ts";
-import { adviseIfClosed, commandFor, refuseStandby } from "../standby/refuse.ts";
+import { commandFor, refuseStandby, withOpeningAdvice } from "../standby/refuse.ts";
 import { witnessedLossOf } from "../status/recovery.ts";
 import { commandsFor, OLD_PVCS_CAUTION } from "../status/witness.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
@@ -55,7 +55,10 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
   const agent = request.isLatest ? await findAgent(deployment).catch(ignoring("forbidden")) : undefined;
   const inputs = agent ? await withLatest(call, requested, agent) : requested;
   const claims = await podlessClaimsOf(deployment, await podsOf(deployment));
-  const planned = await planRestore(inputs);
+  const fail = (error: Error): never => {
+    throw withOpeningAdvice(error, commandFor(call, deployment, "promote"), (call.options as RestoreFlags).backupKey);
+  };
+  const planned = await planRestore(inputs).catch(fail);
   const podless = podlessLines(claims, commandsFor(deployment, call).kubectl);
   const plan = { ...planned, findings: [...planned.findings, ...podless] };
   const target = `${scopeIn(titleOf(deployment.system))} in namespace ${namespaceOf(deployment)}`;
@@ -79,8 +82,7 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
     ),
   ).catch((error: Error) => {
     error.message += copyLines;
-    adviseIfClosed(error, commandFor(call, deployment, "promote"), (call.options as RestoreFlags).backupKey);
-    throw error;
+    return fail(error);
   });
 
   const undo = replaced && undoCommand(call, inputs, replaced);

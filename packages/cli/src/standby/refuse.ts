@@ -36,11 +36,11 @@ export async function refuseStandby(
 const CLOSED_REFUSAL = "this store is closed: ";
 
 /** A closed store takes no restore. If that is the error, adds how to open it. Only the user can keep its clients away. */
-export function adviseIfClosed(error: Error, promote: string, backupKey: string | undefined): void {
-  if (!error.message.includes(CLOSED_REFUSAL)) return;
+export function withOpeningAdvice(error: Error, promote: string, backupKey: string | undefined): Error {
+  if (!error.message.includes(CLOSED_REFUSAL)) return error;
   const command = `${promote} --close-other-store${backupKey === undefined ? "" : ` --backup-key ${quoted(backupKey)}`}`;
   error.message += `\nA closed store takes no restore. Keep clients away, since it has older data. Then open it, which closes the other store, and restore again:\n  ${command}`;
-  withRemedies(error, { action: "run-first", commands: [command] });
+  return withRemedies(error, { action: "run-first", commands: [command] });
 }
 
 /** Leaves all other problems to the drill, which records them. */

@@ -13,6 +13,7 @@ import { formatCount } from "@coracle/base";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import type { LogEnd } from "../http/log-messages.ts";
 import type { RestoreHeadway, RestoreOutlook } from "../http/restore-messages.ts";
+import { requireOpen } from "../kv/closed.ts";
 import { checkRoom } from "../kv/restore-room.ts";
 import type { Draft } from "../proto/message.ts";
 import type { BackupPart } from "../store/backup-restore.ts";
@@ -120,6 +121,7 @@ async function runSteps(run: Run, isReplacing: boolean): Promise<RestoreResult> 
   // An interrupted upload has passed this check, and has taken some of the room since.
   const warning = interrupted ? undefined : checkRoom(outlook?.members ?? [], backup);
   if (run.isDryRun) {
+    await checkOpen(client);
     const { keys: presentKeys } = await presentStore(client);
     return { revision: backup.revision, keys: backup.keys, presentKeys, ...(warning && { warning }) };
   }
@@ -144,10 +146,18 @@ function beginStep({ progress, log }: Run, step: string, total: number): void {
 
 /** Undefined if a member of an earlier version answers. */
 export const outlookOf = (client: RetryingClient): Promise<RestoreOutlook | undefined> =>
-  client.json<RestoreOutlook>({ path: "/v1/restore" }).catch((error: unknown) => {
-    if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
-    throw error;
-  });
+  client.json<RestoreOutlook>({ path: "/v1/restore" }).catch(ifEarlierVersion);
+
+function ifEarlierVersion(error: unknown): undefined {
+  if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
+  throw error;
+}
+
+/** A closed store would refuse the upload. */
+async function checkOpen(client: RetryingClient): Promise<void> {
+  const state = await client.json<{ reason?: string }>({ path: "/v1/closed" }).catch(ifEarlierVersion);
+  requireOpen({ closedReason: state?.reason });
+}
 
 /** A label is the prefix, and then the time at which the upload began. */
 const findUpload = ({ staged, partBytes }: RestoreOutlook, prefix: string): Upload | undefined =>
