@@ -69,6 +69,8 @@ export interface Life {
   report(kind: FaultKind, text: string): void;
   /** The site that does not serve, once there is one. */
   other?: Site;
+  /** The flags of `up` that let the standby read the archive. A new installation needs them again. */
+  standbyFlags?: readonly string[];
   isRehearsing?: boolean;
   /** From an accepted loss until the agent has looked whether a standby has replaced the store on those disks. */
   isOnAcceptedDisks?: boolean;

@@ -34,7 +34,8 @@ async function secondSite(life: Life): Promise<Site> {
   const key = await generateKeyFile();
   writeFileSync(join(cluster.home, STANDBY_KEY), key, { mode: 0o600 });
   appendFileSync(join(cluster.home, KEY_FILE), key);
-  await upAgain(life, "--backup-recipient", ...(await parseRecipients(key, STANDBY_KEY)));
+  life.standbyFlags = ["--backup-recipient", ...(await parseRecipients(key, STANDBY_KEY))];
+  await upAgain(life, ...life.standbyFlags);
   return new Site({ ...cluster, namespace: SECOND_NAMESPACE }, system, record);
 }
 

@@ -48,8 +48,8 @@ async function followAdvice(life: Life): Promise<void> {
 }
 
 export async function install(life: Life, replicas: number): Promise<void> {
-  const { site } = life;
-  await operate(life, ["up", site.system, "--backup-to", life.archiveUrl, "--backup-key", KEY_FILE]);
+  const { site, standbyFlags = [] } = life;
+  await operate(life, ["up", site.system, "--backup-to", life.archiveUrl, "--backup-key", KEY_FILE, ...standbyFlags]);
   await (site.shards > 0 ? reshard(life, site.shards) : site.scale(replicas));
 }
 
