@@ -160,8 +160,10 @@ async function recipientsOf(
   if (given !== undefined && given !== "off" && !/^age1\w+(,age1\w+)*$/.test(given))
     throw refusal("--backup-recipient takes a public key, which begins with age1. `age-keygen -y FILE` prints it.");
   const more = given === undefined || given === "off" ? [] : await parseRecipients(given, "--backup-recipient");
-  const added = given === "off" ? [] : [...new Set([...earlier, ...more])].filter((key) => !main.includes(key));
-  return { recipients: [...main, ...added], added };
+  const named = given === "off" ? [] : [...new Set([...earlier, ...more])];
+  // A key that is in the key file too counts as added, so that it outlives a rotation. But `off` must leave a key.
+  const added = main.every((key) => named.includes(key)) ? named.filter((key) => !main.includes(key)) : named;
+  return { recipients: [...new Set([...main, ...added])], added };
 }
 
 /** Pods of the embedded cluster have their own name for this machine, which a proxy does not know. */

@@ -47,6 +47,22 @@ describe("--backup-recipient", () => {
     expect(recipientsOf(await checkSetup(system, { backupRecipient: "off" }, facts))).toEqual([own]);
   });
 
+  it("adds a key that outlives a rotation, also if the former key file had it too", async () => {
+    const [own, added, next] = [await publicKey(), await publicKey(), await publicKey()];
+    const fileOf = (...keys) => {
+      const file = join(tempDir(), "public");
+      writeFileSync(file, keys.join("\n"));
+      return file;
+    };
+    const after = async (keys, flags) => {
+      const first = { backupTo: "file:///a", backupKey: fileOf(...keys), backupRecipient: added };
+      const { settings: installed } = await checkSetup(system, first, embedded);
+      return recipientsOf(await checkSetup(system, flags, { ...embedded, installed }));
+    };
+    expect(await after([own, added], { backupKey: fileOf(next) })).toEqual([next, added]);
+    expect(await after([added], { backupRecipient: "off" })).toEqual([added]);
+  });
+
   it("refuses a post-quantum key beside another kind", async () => {
     const [backupRecipient] = await parseRecipients(await generateKeyFile(["age1pq1"]), "test");
     const flags = { backupTo: "file:///a", backupKey: join(tempDir(), "key"), backupRecipient };
