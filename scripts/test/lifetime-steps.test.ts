@@ -89,7 +89,7 @@ describe("the steps", () => {
   it("are all drawn for kvstore, but those that must be asked for", () => {
     const drawn = new Set(sequencesOf(STORES[0]).flatMap((sequence) => sequence.flat().map(({ name }) => name)));
     const isLeftOut = (name) => !drawn.has(name) && !STEPS[name].swarmWeight;
-    expect(Object.keys(STEPS).filter(isLeftOut)).toEqual(["wait", "upgrade"]);
+    expect(Object.keys(STEPS).filter(isLeftOut)).toEqual(["wait", "upgrade", "restore-closed"]);
   });
 
   it.each(["flood", "backup!flood", "backup:"])("don't include %s", (text) => {
