@@ -17,7 +17,7 @@ import type {
 } from "@coracle/backup/archive";
 import type { ClosedState, MemberState } from "@coracle/backup/member";
 import type { PartDigest } from "@coracle/base/integrity";
-import { open, readResponse, requestJson, sendRequest, type Target } from "../cli/client.ts";
+import { ifEarlierVersion, open, readResponse, requestJson, sendRequest, type Target } from "../cli/client.ts";
 import { responseError } from "../cli/http-response.ts";
 import { messageOf, systemCode, WhitewaterError } from "../errors.ts";
 import { LOG_END_HEADER, type LogEnd, logPage } from "../http/log-messages.ts";
@@ -98,12 +98,7 @@ export class ClusterSource implements BackupSource {
   }
 
   closedState(signal: AbortSignal): Promise<ClosedState | undefined> {
-    // An earlier version lacks the route, or has it only for PUT.
-    const isOlder = (error: unknown) => ["not-found", "bad-request"].includes(String(systemCode(error)));
-    const ask = (target: Target) =>
-      requestJson<ClosedState>(target, { path: "/v1/closed" }).catch((error: unknown) =>
-        isOlder(error) ? undefined : Promise.reject(error),
-      );
+    const ask = (target: Target) => requestJson<ClosedState>(target, { path: "/v1/closed" }).catch(ifEarlierVersion);
     return this.#members.ask(ask, signal);
   }
 

@@ -176,3 +176,9 @@ export function readCa(file: string): string {
     throw new WhitewaterError("config", `The CA file can't be read: ${messageOf(cause)}`, { cause });
   }
 }
+
+/** For `catch`: a member of an earlier version lacks a route, or has it only for another method. */
+export function ifEarlierVersion(error: unknown): undefined {
+  if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
+  throw error;
+}

@@ -21,7 +21,7 @@ import { quotaBytesOf } from "../store/footprint.ts";
 import type { VersionRow } from "../store/records.ts";
 import { bumpedTotals, type RevisionBump } from "../store/revision-bump.ts";
 import { checkFile, contentOf, partsOf, sizeOfFile, summaryOf } from "./backup-file.ts";
-import { requestJson, sendRequest, type Target } from "./client.ts";
+import { ifEarlierVersion, requestJson, sendRequest, type Target } from "./client.ts";
 import { isTransient, RetryingClient } from "./retrying-client.ts";
 
 export interface RestoreResult {
@@ -147,11 +147,6 @@ function beginStep({ progress, log }: Run, step: string, total: number): void {
 /** Undefined if a member of an earlier version answers. */
 export const outlookOf = (client: RetryingClient): Promise<RestoreOutlook | undefined> =>
   client.json<RestoreOutlook>({ path: "/v1/restore" }).catch(ifEarlierVersion);
-
-function ifEarlierVersion(error: unknown): undefined {
-  if (systemCode(error) === "bad-request" || systemCode(error) === "not-found") return undefined;
-  throw error;
-}
 
 /** A closed store would refuse the upload. */
 async function checkOpen(client: RetryingClient): Promise<void> {
