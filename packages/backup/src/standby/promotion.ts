@@ -120,7 +120,9 @@ class Promotion {
     if (this.#phase === "preparing") this.#phase = "sealing";
     const step = nextStep(links, job);
     if (typeof step !== "string") throw new MemberError(step.unsuited);
-    if (step === "stage" && this.#phase === "sealing") await this.#seal(links, job, seal ?? fresh, { isHeld: !begun });
+    // A member that comes back while the others commit is sealed too, or they would wait for it.
+    const mustSeal = this.#phase === "sealing" || links.some(({ status }) => !status.staged);
+    if (step === "stage" && mustSeal) await this.#seal(links, job, seal ?? fresh, { isHeld: !begun });
     await Promise.allSettled(this.#members.others.map((link) => link.call("make-way", { job })));
     await commit(links, job);
     if (nextStep(links, job) !== "done") throw new MemberError("the members have their copies, but don't serve yet");

@@ -88,6 +88,19 @@ test("a copy that was sealed at an earlier entry is never committed", async () =
   expect(first.receipt).toBeUndefined();
 });
 
+test("a member that returns while the others commit is sealed too, and the same command finishes", async () => {
+  const { west, setDown, promote } = await following();
+  const [first, second] = west.members;
+  setDown(0);
+  second.answer = (method, ...rest) => {
+    if (method !== "commit" || !first.isDown) return Object.getPrototypeOf(second).answer.call(second, method, ...rest);
+    first.isDown = false;
+    return Object.getPrototypeOf(second).answer.call(second, "status", ...rest);
+  };
+  await promote({ kind: "rehearsal" });
+  expect(west.members.map(({ committed }) => committed)).toEqual([["a"], ["a"], ["a"]]);
+});
+
 test("if the only sealed member is away, the others follow again, and so does it once it is back", async () => {
   const { bucket, west, write, setDown, sealFirstOnly } = await following();
   await sealFirstOnly({ kind: "rehearsal" });
