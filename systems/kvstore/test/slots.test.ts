@@ -151,6 +151,18 @@ it("a shard on the disks of another store is marked so", () => {
   expect(progressOf("store", statuses, 2, [0, 1]).shards.map(({ isForeign }) => isForeign)).toEqual([undefined, true]);
 });
 
+it("a shard 0 on old disks of another store is the foreign one, and not the shard that serves", () => {
+  const statuses = new StatusTable(() => 0);
+  const record = { ...joined(0), storeId: "other" };
+  statuses.hear({ ...statusOf(0, undefined), unconfirmed: { record, question: "q", awaits: [] } });
+  statuses.hear(statusOf(1, { ...joined(1), claims: [{ first: 0, last: 9, shard: 1, epoch: 2 }] }));
+  const { shards } = progressOf("other", statuses, 2, [0, 1]);
+  expect(shards.map(({ isForeign, slots }) => [isForeign, slots])).toEqual([
+    [true, 0],
+    [undefined, 10],
+  ]);
+});
+
 it("slots with two owners are reported, but not those of a handover", () => {
   const statuses = new StatusTable(() => 0);
   const waitsFor = (record) => {

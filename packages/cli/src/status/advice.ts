@@ -217,6 +217,17 @@ const foreignDisksOfLostShard: Rule = ({ survey, foreign }, { kubectl }) => {
   return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];
 };
 
+const hasForeignFirstShard = (shards: Findings["shards"]): boolean =>
+  shards?.shards.some(({ shard, isForeign }) => shard === 0 && isForeign) === true;
+
+/** A loss was accepted on such disks. Once they are empty, `status` names the restore of that shard. */
+const foreignFirstShard: Rule = ({ survey, shards }, { kubectl }) => {
+  const members = survey.members.filter((member) => shardOf(member) === 0);
+  if (!hasForeignFirstShard(shards) || members.length === 0) return [];
+  const reason = `The disks of shard 0 are of another store than the shards that serve, so it gets no slots. ${SNAPSHOT_FIRST}`;
+  return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];
+};
+
 /** The shards that can't join, since they have started on another store's PVCs. None while their data may be missed. */
 function foreignShardsOf({ shards, foreign }: Pick<Findings, "shards" | "foreign">): number[] {
   if (!shards?.isCoordinator || shards.slotsUnavailable > 0) return [];
@@ -256,7 +267,8 @@ export const foreignShards: Rule = (findings, { scale, kubectl }) => {
 
 /** Only if every shard has spoken can slots be without an owner. */
 const lostSlots: Rule = ({ survey, shards, dataLoss }, commands) => {
-  if (dataLoss || !shards?.problems.some((text) => text.startsWith("No shard has said that it owns"))) return [];
+  if (dataLoss || hasForeignFirstShard(shards)) return [];
+  if (!shards?.problems.some((text) => text.startsWith("No shard has said that it owns"))) return [];
   if (shards.problems.some((text) => text.includes("has no primary that can be reached"))) return [];
   if (survey.isStandby) {
     const reason =
@@ -285,6 +297,7 @@ const lostSlots: Rule = ({ survey, shards, dataLoss }, commands) => {
 
 const RULES: readonly Rule[] = [
   foreignDisksOfLostShard,
+  foreignFirstShard,
   missingData,
   absentMembers,
   stuckEntries,

@@ -10,11 +10,12 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((total, numbe
 
 /** `present` are the shards that have members. */
 export function progressOf(
-  storeId: string | undefined,
+  ownStoreId: string | undefined,
   statuses: StatusTable,
   wanted: number | undefined,
   present: readonly number[],
 ): ReshardProgress {
+  const storeId = servingStoreOf(statuses) ?? ownStoreId;
   const joinedShards = joinedTo(storeId, statuses);
   const shardNumbers = new Set([...Array(wanted ?? 0).keys(), ...present, ...joinedShards.map(({ shard }) => shard)]);
   const shards = [...shardNumbers]
@@ -55,6 +56,13 @@ export function progressOf(
     waitsFor: isBalanced ? [] : waitsFor,
     pausesMs: joinedShards.flatMap(({ pausesMs }) => pausesMs),
   };
+}
+
+/** While shard 0 may be on old disks, the store is that of a shard which owns slots. Those disks may be of another. */
+function servingStoreOf(statuses: StatusTable): string | undefined {
+  if (!statuses.of(0)?.unconfirmed) return undefined;
+  const isOwner = ({ shard, record }: ShardStatus) => statuses.isReachable(shard) && record && ownSlots(record).length;
+  return statuses.all().find(isOwner)?.record?.storeId;
 }
 
 function rowOf(
