@@ -26,7 +26,7 @@ import { type Kept, keepCopies } from "../losses/keep.ts";
 import { hasReadyMember } from "../losses/members.ts";
 import { ignoring } from "../objects/objects.ts";
 import { commandFor, refuseStandby, withOpeningAdvice } from "../standby/refuse.ts";
-import { witnessedLossOf } from "../status/recovery.ts";
+import { advisedLossOf } from "../status/recovery.ts";
 import { commandsFor, OLD_PVCS_CAUTION } from "../status/witness.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
 import { adviseOnInterrupt } from "../terminal/progress.ts";
@@ -105,7 +105,7 @@ export async function restore(call: CommandContext, [name = ""]: readonly string
 /** Names the newest backup, and says which it is. */
 async function withLatest(call: CommandContext, inputs: RestoreInputs, agent: Agent): Promise<RestoreInputs> {
   const { deployment, selection } = inputs;
-  const loss = await witnessedLossOf(deployment, commandsFor(deployment, call));
+  const loss = await advisedLossOf(deployment, commandsFor(deployment, call));
   const lacksFlag = loss?.deletesDisks === true && !isAccepted(inputs, "--delete-old-pvcs");
   const options = { ...call.options, ...(lacksFlag && { deleteOldPvcs: true }) };
   const { source, from, store, reason } = await findLatest(inputs, agent, {

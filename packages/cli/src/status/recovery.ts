@@ -29,9 +29,13 @@ interface Observed extends Answers {
 
 const isAnyReady = ({ pods }: Answers): boolean => pods.some(({ pod }) => isPodReady(pod));
 
-/** The loss for which the members' witness has `status` advise a restore. */
-export async function witnessedLossOf(deployment: SystemDeployment, commands: Commands): Promise<DataLoss | undefined> {
+/** The loss for which `status` advises a restore: one that the witness shows, or that of a majority's disks. */
+export async function advisedLossOf(
+  deployment: SystemDeployment,
+  commands: Commands,
+): Promise<Pick<DataLoss, "deletesDisks"> | undefined> {
   const answers = await answersOf(deployment);
+  if (findLostQuorum(answers.reports)) return { deletesDisks: true };
   const loss = dataLossOf(answers.witnesses, isAnyReady(answers), commands);
   return loss?.awaits ? undefined : loss;
 }
