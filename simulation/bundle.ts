@@ -2,6 +2,7 @@
 import { isBuiltin } from "node:module";
 import { join, relative } from "node:path";
 import { rolldown } from "rolldown";
+import { type Bundle, cached } from "./bundle-cache.ts";
 import { applyEdits, type Edit, MUTANTS } from "./mutants.ts";
 import { shareCode } from "./shared-code.ts";
 
@@ -21,8 +22,13 @@ const LEFT_OUT =
 const SMALLER_BUFFERS: readonly Edit[] = [
   ["systems/kvstore/dist/store/writer/staging-buffer.js", "34 * 1024 * 1024", "64 * 1024"],
 ];
+/** What makes the bundle, without being in it. */
+const TOOLS = ["bundle", "mutants", "references", "shared-code"].map((name) => `simulation/${name}.ts`);
 
-export async function bundlePrograms(root: string, mutant = ""): Promise<string> {
+export const bundlePrograms = (root: string, mutant = ""): Promise<string> =>
+  cached(root, mutant || "programs", () => bundle(root, mutant));
+
+async function bundle(root: string, mutant: string): Promise<Bundle> {
   const edits = [...SMALLER_BUFFERS, ...(MUTANTS[mutant]?.edits ?? [])];
   const build = await rolldown({
     input: join(root, "simulation/programs.ts"),
@@ -50,6 +56,7 @@ export async function bundlePrograms(root: string, mutant = ""): Promise<string>
     comments: false,
     strictExecutionOrder: true,
   });
+  const files = (await build.watchFiles).map((file) => relative(root, file));
   await build.close();
-  return shareCode(output[0].code);
+  return { code: shareCode(output[0].code), inputs: [...files, ...TOOLS, "package-lock.json"] };
 }

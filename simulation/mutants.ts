@@ -18,6 +18,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     system: "kvstore",
     edits: [
       ["systems/kvstore/dist/node/sharding/shard-member.js", "return this.#doubtfulHistory !==", "return false &&"],
+      ["systems/kvstore/dist/shards/confirmer.js", "return isOvertaken(record, statuses)", "return false"],
     ],
   },
   /** The witness takes the longer of two histories for the present one. */

@@ -5,6 +5,7 @@ import { clusterIn } from "../bench/lifetime/cluster.ts";
 import type { Outcome } from "../bench/lifetime/steps/page.ts";
 import { type PlayOptions, playOn } from "../bench/lifetime/steps/play.ts";
 import { formatSequence } from "../bench/lifetime/steps/sequence.ts";
+import { swarmWeightOf } from "../bench/lifetime/steps/swarm.ts";
 import { STEPS } from "../bench/lifetime/steps/table.ts";
 import { kernel } from "./kernel.ts";
 
@@ -51,7 +52,7 @@ const outcome = await playOn(system, {
 const result: Result = {
   faults: outcome.faults,
   played: outcome.played.map((step) => formatSequence([step])),
-  names: Object.entries(STEPS).flatMap(([name, { weight = 1, swarmWeight = weight }]) => (swarmWeight > 0 ? name : [])),
+  names: Object.entries(STEPS).flatMap(([name, step]) => (swarmWeightOf(step) > 0 ? name : [])),
 };
 console.log(JSON.stringify(result));
 process.exit(0);

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { Ledger, NOTHING } from "../../bench/lifetime/steps/ledger.ts";
 import { drawSequence, formatSequence, parseSequence } from "../../bench/lifetime/steps/sequence.ts";
 import { STORES } from "../../bench/lifetime/steps/stores.ts";
+import { drawSwarm, swarmWeightOf, TOPICS } from "../../bench/lifetime/steps/swarm.ts";
 import { STEPS } from "../../bench/lifetime/steps/table.ts";
 
 const MINUTE = 60_000;
@@ -92,7 +93,22 @@ describe("the steps", () => {
     expect(Object.keys(STEPS).filter(isLeftOut)).toEqual(["wait", "upgrade", "restore-closed"]);
   });
 
-  it.each(["flood", "backup!flood", "backup:"])("don't include %s", (text) => {
+  it.each(STORES)("of a swarm on $name are printed as they are played, with weather as mishaps", (store) => {
+    const texts = Array.from({ length: 20 }, (_, seed) => {
+      const random = new Random(seed);
+      return formatSequence(drawSequence(store, 20, random, false, drawSwarm(store, seed, random)));
+    });
+    expect(texts.join(" ")).toMatch(/!power-loss:\d+,\w+/);
+    for (const text of texts) expect(formatSequence(parseSequence(text))).toBe(text);
+  });
+
+  it("that a swarm may draw all belong to a topic, or come with a step that does", () => {
+    const named = Object.values(TOPICS).flatMap(({ steps }) => steps);
+    const reached = new Set(named.flatMap((name) => [name, ...(STEPS[name].needs ?? [])]));
+    expect(Object.keys(STEPS).filter((name) => swarmWeightOf(STEPS[name]) > 0 && !reached.has(name))).toEqual([]);
+  });
+
+  it.each(["flood", "backup!flood", "backup!failover", "backup:"])("don't include %s", (text) => {
     expect(() => parseSequence(text)).toThrow(`"${text}" is no step.`);
   });
 });

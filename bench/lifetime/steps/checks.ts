@@ -3,9 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type AgentStatus, fetchBackup, openDestination, parseIdentities } from "@coracle/backup/archive";
 import { formatTime, messageOf } from "@coracle/base";
+import type { Verification } from "@coracle/base/integrity";
 import { tempDir, withCleanup } from "../../harness/cleanup.ts";
 import { requestJson } from "../http.ts";
-import { operate } from "./commands.ts";
+import { type Attempt, operate } from "./commands.ts";
 import { type Content, describeMismatches, differences } from "./ledger.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { serves } from "./moves.ts";
@@ -17,18 +18,25 @@ export async function check(life: Life): Promise<number> {
   if (life.other && !life.isRehearsing && (await serves({ ...life, site: life.other })))
     life.report("twice", `The one in namespace ${life.other.cluster.namespace} should not.`);
   const archiveProblem = life.isAgentAway ? undefined : checkArchive(life, timeMs).catch(messageOf);
-  const [problem] = await Promise.all([archiveProblem, operate(life, ["verify", life.site.system])]);
+  const [problem] = await Promise.all([archiveProblem, verify(life)]);
   life.site.cluster.signal.throwIfAborted();
   if (problem) life.report("archive", problem);
   return size;
 }
 
+/** A member that repairs itself would hide that its data had gone wrong. */
+function verify(life: Life): Promise<Attempt> {
+  const onAttempt = ({ stdout, output }: Attempt): void => {
+    const { verdict, members = [] } = JSON.parse(stdout || "{}") as Partial<Verification>;
+    if (!life.hasDamage && (verdict === "damaged" || members.some(({ repairs }) => repairs)))
+      life.report("differ", `No step has damaged a file, but verify says:\n${output}`);
+  };
+  return operate(life, ["verify", life.site.system], { onAttempt });
+}
+
 async function checkStore(life: Life) {
-  const { site, ledger } = life;
-  // A replica may lag for a moment.
-  const content = await site
-    .waitFor("the members to agree", () => readAgreed(life))
-    .catch((error: unknown) => Promise.reject(new Fault("differ", messageOf(error))));
+  const { ledger } = life;
+  const content = await untilAgreed(life);
   const timeMs = Date.now();
   const mismatches = ledger.compare(content, ledger.at(timeMs));
   if (mismatches.length > 0) life.report("lost", `Of ${content.size}, ${describeMismatches(mismatches)}.`);
@@ -36,8 +44,24 @@ async function checkStore(life: Life) {
   return { size: content.size, timeMs };
 }
 
-/** What clients read. Rejects unless each member's own copy is just that, and no key is in two shards. */
-async function readAgreed({ site: { members }, store }: Life): Promise<Content> {
+/**
+ * A replica may lag, and a write that got no answer may take effect between two reads. But a difference that stays is a
+ * fault at once: the members' own comparison would repair it within a minute, after clients have read it.
+ */
+async function untilAgreed(life: Life): Promise<Content> {
+  const firstSeenAtMs = new Map<string, number>();
+  const read = async (): Promise<Content | string | false> => {
+    const found = await readAgreed(life);
+    if (typeof found !== "string") return found;
+    return Date.now() - firstSeenAtMs.getOrInsert(found, Date.now()) > life.store.maxLagMs && found;
+  };
+  const found = await life.site.waitFor("the members to agree", read).catch(messageOf);
+  if (typeof found === "string") throw new Fault("differ", found);
+  return found;
+}
+
+/** What clients read. Resolves with a sentence unless each member's own copy is just that, and no key is in two shards. */
+async function readAgreed({ site: { members }, store }: Life): Promise<Content | string> {
   const whole = new Map<string, string>();
   for (const shard of new Set(members.map((member) => member.shard))) {
     const own = members.filter((member) => member.shard === shard);
@@ -45,11 +69,10 @@ async function readAgreed({ site: { members }, store }: Life): Promise<Content> 
     const content = await store.read(server);
     for (const member of own) {
       const wrong = differences(await store.readCopy(member), content);
-      if (wrong.length > 0)
-        throw new RangeError(`On ${member.name}, unlike ${server.name}, ${describeMismatches(wrong)}.`);
+      if (wrong.length > 0) return `On ${member.name}, unlike ${server.name}, ${describeMismatches(wrong)}.`;
     }
     for (const [key, value] of content) {
-      if (whole.has(key)) throw new RangeError(`Two shards serve ${key}.`);
+      if (whole.has(key)) return `Two shards serve ${key}.`;
       whole.set(key, value);
     }
   }

@@ -71,9 +71,10 @@ async function strike(life: Life, command: Command, mishap: Mishap, hasTitle: bo
   while (hasTitle && command.isRunning() && !MAIN_STEP.test(command.output())) await pause(WATCH_MS);
   await pause(delayMs);
   if (!command.isRunning()) return;
-  life.site.record("mishap", mishap);
+  life.site.record("mishap", typeof mishap === "string" ? mishap : "weather");
   life.mishaps.push(mishap);
-  if (mishap === "leader") await killLeader(life);
+  if (typeof mishap === "function") await mishap(life);
+  else if (mishap === "leader") await killLeader(life);
   else if (mishap === "agent") await killAgent(life);
   else await command.interrupt(mishap === "int" ? "SIGINT" : "SIGKILL");
 }
@@ -101,6 +102,8 @@ export async function operate(life: Life, given: readonly string[], intent: Inte
   for (let failures = 0, { mishap } = intent; ; mishap = undefined) {
     const result = await attempt(life, words, mishap);
     intent.onAttempt?.(result);
+    if (result.toMs - result.fromMs >= timeoutMs)
+      throw new Fault("stalled", `coracle ${words.join(" ")}\n${result.output.slice(-800)}`);
     if (result.isOk || (mishap && intent.endsAtMishap)) return result;
     const remedy = remedyFor(result, intent);
     if (remedy?.action === "follow-status") return result;
@@ -112,8 +115,7 @@ export async function operate(life: Life, given: readonly string[], intent: Inte
       life.report("advice", `coracle ${words.join(" ")} needs ${flags.join(" ")}:\n${result.output.slice(-800)}`);
     if (flags) words = [...words, ...flags];
     if (flags || mishap) continue;
-    failures += result.toMs - result.fromMs < timeoutMs ? 1 : MAX_FAILURES / 2;
-    if (failures >= MAX_FAILURES)
+    if (++failures >= MAX_FAILURES)
       throw new Fault("command", `coracle ${words.join(" ")}\n${result.output.slice(-800)}`);
     await sleep(failures * RETRY_MS, undefined, { signal });
   }

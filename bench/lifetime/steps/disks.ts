@@ -156,6 +156,7 @@ export async function revertAll(
 /** `verify` has the member read the damage. It fails then, unless the repair is over by that time. */
 export function flipBit(life: Life, ordinal: number, seed: number): Promise<void> {
   const { site } = life;
+  life.hasDamage = true;
   const verify = () => attempt(life, ["verify", site.system, "--timeout", "20"]);
   return withFault(site, "bit-flip", [site.members[ordinal] as Member], verify, { seed });
 }

@@ -13,6 +13,7 @@ export const FAULTS = {
   stuck: "the advice did not bring the store back",
   advice: "the advised restore did not work as it was printed",
   command: "a command kept failing, although its advice was followed",
+  stalled: "a command has waited until its timeout, although every fault was short",
   untrue: "an exit code or `status` has said what is not so",
   input: "the given steps can't be played",
 };
@@ -31,7 +32,9 @@ export class Fault extends Error {
 
 /** What happens while a command is at work: it gets a signal, or a pod is killed. */
 export const MISHAPS = ["int", "kill", "leader", "agent"] as const;
-export type Mishap = (typeof MISHAPS)[number];
+export type MishapName = (typeof MISHAPS)[number];
+/** A function causes a fault at the command's site, and resolves once that is over. */
+export type Mishap = MishapName | ((life: Life) => Promise<unknown>);
 
 /** A copy of all PVCs, also of those without a pod. */
 export interface Snapshot extends Period {
@@ -74,6 +77,8 @@ export interface Life {
   isRehearsing?: boolean;
   /** From an accepted loss until the agent has looked whether a standby has replaced the store on those disks. */
   isOnAcceptedDisks?: boolean;
+  /** Whether a step has ever damaged a file. */
+  hasDamage?: boolean;
   isAgentAway: boolean;
   hasGuard: boolean;
   /** Until the store is whole again. */

@@ -5,6 +5,7 @@ import { resources } from "@coracle/kube";
 import type { Advice as StatusAdvice } from "../../../packages/cli/dist/status/advice.js";
 import type { Summary } from "../../../packages/cli/dist/status/summary.js";
 import { attempt, type Intent, operate, reshard, runInShell, wordsOf } from "./commands.ts";
+import { NOTHING } from "./ledger.ts";
 import { Fault, KEY_FILE, type Life } from "./life.ts";
 import { acceptLoss, restore } from "./restores.ts";
 
@@ -133,6 +134,7 @@ async function follow(life: Life, advice: Advice): Promise<boolean> {
   life.advised.push(action);
   if (!life.loss && (action === "restore" || action === "accept-loss"))
     throw new Fault("untrue", `No data was lost, but status advises: ${textOf(advice)}`);
+  if (life.loss && action === "delete-pvcs") life.loss = { ...life.loss, remains: [...life.loss.remains, NOTHING] };
   const needsAgent = isAgentAway && action === "restore";
   if (needsAgent) await site.scaleAgent(1);
   for (const [at, line] of commands.entries())

@@ -13,20 +13,13 @@ import { defer, withCleanup } from "../../harness/cleanup.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "../cluster.ts";
 import { check } from "./checks.ts";
 import { Ledger } from "./ledger.ts";
-import { Fault, type Life } from "./life.ts";
+import { Fault, type Life, type Mishap } from "./life.ts";
 import { install, recover } from "./operator.ts";
 import { describeOutcome, type Outcome } from "./page.ts";
-import {
-  type Action,
-  drawSequence,
-  drawSwarm,
-  FIRST_MEMBERS,
-  formatSequence,
-  parseSequence,
-  stepOf,
-} from "./sequence.ts";
+import { type Action, drawSequence, FIRST_MEMBERS, formatSequence, parseSequence, stepOf } from "./sequence.ts";
 import { type Recorder, Site } from "./site.ts";
 import { STORES, type Store } from "./stores.ts";
+import { drawSwarm } from "./swarm.ts";
 import { Writer } from "./writer.ts";
 
 export interface PlayOptions {
@@ -69,7 +62,7 @@ export async function playOn(system: string, options: PlayOptions): Promise<Outc
   if (!store) throw new RangeError(`Only ${STORES.map(({ name }) => name).join(" and ")} have steps.`);
   const random = new Random(options.seed);
   const drawing = random.fork();
-  const weights = options.isSwarm ? drawSwarm(drawing) : undefined;
+  const weights = options.isSwarm ? drawSwarm(store, options.seed, drawing) : undefined;
   const drawn = drawSequence(store, options.steps, drawing, options.previous !== undefined, weights);
   const sequence = options.play ? parseSequence(options.play) : drawn;
   const outcome: Outcome = { played: [], faults: [], advised: [], mishaps: [], acknowledged: 0, rebuilt: 0 };
@@ -134,6 +127,9 @@ async function begin(store: Store, options: PlayOptions, random: Random, outcome
   };
 }
 
+const mishapOf = ({ mishap }: Action): Mishap | undefined =>
+  typeof mishap === "object" ? (life) => stepOf(mishap).run(life, mishap.args) : mishap;
+
 async function play(life: Life, actions: readonly Action[], { played, advised }: Outcome): Promise<void> {
   const { site, random } = life;
   const { signal } = site.cluster;
@@ -144,8 +140,8 @@ async function play(life: Life, actions: readonly Action[], { played, advised }:
   const perform = async (action: Action, at: number): Promise<void> => {
     await sleep(LEAD_MS + at * random.int(MAX_OVERLAP_DELAY_MS), undefined, { signal });
     const { kind, run } = stepOf(action);
-    if (kind === "loss") life.pendingMishap = action.mishap;
-    await run(life, action.args, action.mishap);
+    if (kind === "loss") life.pendingMishap = mishapOf(action);
+    await run(life, action.args, mishapOf(action));
   };
   await Promise.all(actions.map(perform));
   await recover(life);

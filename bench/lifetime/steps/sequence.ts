@@ -1,16 +1,17 @@
 /**
  * Draws, prints and parses a run's steps. Pure. A step is written `NAME[:ARGUMENT,...][!MISHAP]`, and two that overlap
- * are joined by `+`.
+ * are joined by `+`. A step of weather.ts can be a mishap too.
  */
 import type { Random } from "@coracle/sim";
-import { MISHAPS, type Mishap } from "./life.ts";
-import { MOVES } from "./moves.ts";
+import { MISHAPS, type MishapName } from "./life.ts";
+import { swarmWeightOf } from "./swarm.ts";
 import { type Argument, STEPS, type State, type Step } from "./table.ts";
+import { WEATHER } from "./weather.ts";
 
 export interface Action {
   readonly name: string;
   readonly args: readonly Argument[];
-  readonly mishap?: Mishap | undefined;
+  readonly mishap?: MishapName | Action | undefined;
 }
 
 /** The actions of each step. */
@@ -19,46 +20,32 @@ export type Sequence = readonly (readonly Action[])[];
 export const FIRST_MEMBERS = 3;
 const OVERLAP_SHARE = 0.35;
 const MISHAP_SHARE = 0.45;
-const STANDBY_SHARE = 0.4;
-const MOVE_SHARE = 0.7;
+/** Of a swarm's mishaps. */
+const WEATHER_SHARE = 0.5;
 
 export const stepOf = ({ name }: Action): Step => STEPS[name] as Step;
 
-const formatAction = ({ name, args, mishap }: Action): string =>
-  `${name}${args.length > 0 ? `:${args}` : ""}${mishap ? `!${mishap}` : ""}`;
+function formatAction({ name, args, mishap }: Action): string {
+  const own = args.length > 0 ? `${name}:${args}` : name;
+  return mishap ? `${own}!${typeof mishap === "string" ? mishap : formatAction(mishap)}` : own;
+}
 
 export const formatSequence = (sequence: Sequence): string =>
   sequence.map((actions) => actions.map(formatAction).join("+")).join(" ");
 
 function parseAction(text: string): Action {
-  const [, name = "", args, given] = /^([\w-]+)(?::([\w,]+))?(?:!(\w+))?$/.exec(text) ?? [];
-  const mishap = MISHAPS.find((each) => each === given);
-  if (!Object.hasOwn(STEPS, name) || mishap !== given)
+  const [, name = "", args, given] = /^([\w-]+)(?::([\w,]+))?(?:!([^!]+))?$/.exec(text) ?? [];
+  const isWeather = given !== undefined && Object.hasOwn(WEATHER, given.replace(/:.*/, ""));
+  const mishap = isWeather ? parseAction(given) : MISHAPS.find((each) => each === given);
+  if (!Object.hasOwn(STEPS, name) || (given && !mishap))
     throw new RangeError(
-      `"${text}" is no step. Steps: ${Object.keys(STEPS).join(", ")}. After !: ${MISHAPS.join(", ")}.`,
+      `"${text}" is no step. Steps: ${Object.keys(STEPS).join(", ")}. After !: ${[...MISHAPS, ...Object.keys(WEATHER)].join(", ")}.`,
     );
   return { name, args: args?.split(",") ?? [], mishap };
 }
 
 export const parseSequence = (text: string): Sequence =>
   text.match(/\S+/g)?.map((step) => step.split("+").map(parseAction)) ?? [];
-
-/** Turns most kinds of steps off, so that sequences of the others become common. */
-export function drawSwarm(random: Random): State["weights"] {
-  const share = random.between(0.15, 0.6);
-  const hasStandby = random.chance(STANDBY_SHARE);
-  const shareOf = (name: string): number => {
-    if (!hasStandby) return name in MOVES ? 0 : share;
-    // A second site doubles the cost of all later steps, so many of them should concern it, or replace an installation.
-    return name in MOVES || STEPS[name]?.kind === "move" ? MOVE_SHARE : share / 3;
-  };
-  const drawn = Object.keys(STEPS).filter((name) => random.chance(shareOf(name)));
-  const names = drawn.flatMap((name) => [name, ...(STEPS[name]?.needs ?? [])]);
-  const weightOf = ({ weight = 1, swarmWeight = weight }: Step): number => swarmWeight;
-  return Object.fromEntries(
-    Object.entries(STEPS).map(([name, step]) => [name, names.includes(name) ? weightOf(step) : 0]),
-  );
-}
 
 /** The first two steps make something to go back to. With `upgrades`, the third is the upgrade. */
 export function drawSequence(
@@ -69,7 +56,8 @@ export function drawSequence(
   weights?: State["weights"],
 ): Sequence {
   const sequence = [...parseSequence(`snapshot backup-file ${upgrades ? "upgrade" : ""}`)];
-  const shardsFrom = store.name === "kvstore" ? length * random.between(0.3, 0.6) : Infinity;
+  const isAboutShards = Boolean(weights?.["old-shard"] || weights?.["empty-shard"]);
+  const shardsFrom = store.name === "kvstore" ? length * random.between(0.3, 0.6) * Number(!isAboutShards) : Infinity;
   const flags = { mayShard: false, isAgentAway: false, hasGuard: false, canUndo: false };
   const first: State = {
     store,
@@ -104,7 +92,14 @@ function drawStep(state: State, random: Random): Action[] {
   const { kind } = stepOf(action);
   if (kind === "command" && random.chance(OVERLAP_SHARE)) return drawOverlap(state, random, action);
   const mayMeetMishap = kind === "command" || kind === "loss" || kind === "move";
-  return [mayMeetMishap && random.chance(MISHAP_SHARE) ? { ...action, mishap: random.pick(MISHAPS) } : action];
+  return [mayMeetMishap && random.chance(MISHAP_SHARE) ? { ...action, mishap: drawMishap(state, random) } : action];
+}
+
+/** Weather comes whichever steps the swarm has. */
+function drawMishap(state: State, random: Random): MishapName | Action {
+  if (!state.weights || !random.chance(WEATHER_SHARE)) return random.pick(MISHAPS);
+  const weights = Object.fromEntries(Object.entries(WEATHER).map(([name, step]) => [name, swarmWeightOf(step)]));
+  return drawAction({ ...state, weights }, random, (name) => name in WEATHER);
 }
 
 /** No operator asks for two sizes at once, or for the disk of a member that is being removed. */

@@ -22,6 +22,8 @@ export interface Store {
   /** The sizes that it is scaled to, while it has no shards. */
   readonly memberCounts: readonly number[];
   readonly backupSystem: BackupSystem;
+  /** For how long `readCopy` may lack a write that was acknowledged. */
+  readonly maxLagMs: number;
   /** Whether clients send their requests there, if it is ready. */
   servesClients(member: Member): boolean;
   isLeader(member: Member): Promise<boolean>;
@@ -87,6 +89,7 @@ const kvstore: Store = {
   namespace: "kvstore",
   memberCounts: [2, 3, 4],
   backupSystem,
+  maxLagMs: 10_000,
   servesClients: isPrimary,
   isLeader: async (member) => isPrimary(member),
   async write(member, key, value) {
@@ -129,6 +132,7 @@ const whitewater: Store = {
   namespace: "default",
   memberCounts: [3, 4, 5],
   backupSystem: createBackupSystem({}),
+  maxLagMs: 0,
   servesClients: () => true,
   isLeader: async (member) => (await raftOf(member))?.role === "leader",
   async write(member, key, value) {

@@ -1,19 +1,26 @@
 /** Faults that last for some seconds, and so may meet a command. Only a swarm draws them. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Random } from "@coracle/sim";
 import { withFault } from "./disks.ts";
 import type { Life } from "./life.ts";
 import type { Member } from "./site.ts";
-import type { Step } from "./table.ts";
+import type { Argument, State, Step } from "./table.ts";
 
-/** `target` is a member's ordinal, or "all". */
+/** `target` is a member's ordinal, a shard as in "shard1", or "all". */
 function membersNamed({ site }: Life, target: unknown): readonly Member[] {
   const running = site.members.filter(({ isRunning }) => isRunning);
-  return target === "all" ? running : running.filter(({ name }) => name.endsWith(`-${target}`));
+  const isNamed = ({ name, shard }: Member) => name.endsWith(`-${target}`) || target === `shard${shard}`;
+  return target === "all" ? running : running.filter(isNamed);
+}
+
+function drawTarget({ members, shards }: State, random: Random): Argument {
+  if (shards > 1 && random.chance(0.5)) return `shard${random.int(shards)}`;
+  return random.chance(0.3) ? "all" : random.int(members);
 }
 
 interface Weather {
   readonly kind: string;
-  /** Default: one member, or sometimes all. */
+  /** Default: one member, or sometimes a shard or all. */
   readonly on?: "agent" | "commands";
   readonly more?: object;
 }
@@ -23,10 +30,7 @@ const lasting = ({ kind, on, more }: Weather): Step => ({
   weight: 0,
   swarmWeight: 2,
   when: ({ isAgentAway }) => on !== "agent" || !isAgentAway,
-  draw: ({ members }, random) => [
-    1 + Math.floor(20 * random.next() ** 2),
-    ...(on ? [] : [random.chance(0.3) ? "all" : random.int(members)]),
-  ],
+  draw: (state, random) => [1 + Math.floor(20 * random.next() ** 2), ...(on ? [] : [drawTarget(state, random)])],
   async run(life, [seconds, target]) {
     const { site } = life;
     const pods = on === "agent" ? site.agents : on === "commands" ? undefined : membersNamed(life, target);
