@@ -1,6 +1,7 @@
 import { KubeError, resources } from "@coracle/kube";
 import { expect, it, vi } from "vitest";
 import { missingParts, waitUntilServing } from "../src/readiness/wait.ts";
+import { obstacleIn } from "../src/status/advice.ts";
 
 const workload = (name: string, annotations = {}) => ({
   kind: "Deployment",
@@ -26,6 +27,17 @@ it("up waits for a required workload that became unready while an optional one s
   });
   expect(reported).toEqual(["deployment/needed: 0 of 1 pods ready"]);
   expect(readyReplicas.needed).toEqual([]);
+});
+
+it("up stops waiting long before its timeout, once a member's disk is known to be in the way", async () => {
+  const kube = { get: async () => workload("stuck"), list: async () => ({ items: [] }) };
+  const deployment = { kube, system: { name: "parts" }, namespaces: [], items: [{ object: workload("stuck") }] };
+  let nowMs = 0;
+  using _ = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 2000));
+  const findObstacle = async () => obstacleIn({ advice: [{ problem: "unusable-disk" }] });
+  const waiting = waitUntilServing(deployment, async () => {}, { timeoutMs: 300_000, report() {}, findObstacle });
+  await expect(waiting).rejects.toThrow("parts is not up: a member can't use its disk");
+  expect(nowMs).toBeLessThan(60_000);
 });
 
 it("an optional part that was never installed is not missing, and does not hide the others", async () => {

@@ -29,7 +29,7 @@ import { withShards } from "../shards.ts";
 import { waitForCopies } from "../standby/copies.ts";
 import { noStandby } from "../standby/refuse.ts";
 import { checkStart, planStandby } from "../standby/start.ts";
-import { withAdvice } from "../status/advice.ts";
+import { obstacleIn, withAdvice } from "../status/advice.ts";
 import { backupFields, summarize, summaryText } from "../status/summary.ts";
 import { timeoutOption } from "../terminal/options.ts";
 import { adviseOnInterrupt, runStep } from "../terminal/progress.ts";
@@ -88,10 +88,13 @@ export async function up(call: CommandContext, [name = ""]: readonly string[]): 
   await rememberValues(call, system);
   if (backupFlags === "off") await runStep("Remove the backup agent; its backups stay", () => removeAgent(deployment));
   const inspect = () => summarize(members, call);
+  const findObstacle = async () => obstacleIn(await inspect().catch(() => undefined));
   const serving = await runStep(standby ? "Wait until its members run" : "Wait until it serves", (report) =>
-    waitUntilServing(members, inspect, { timeoutMs, report, isEmbedded }).catch(async (error: unknown) => {
-      throw withAdvice(error, (await inspect().catch(() => undefined))?.advice);
-    }),
+    waitUntilServing(members, inspect, { timeoutMs, report, isEmbedded, findObstacle }).catch(
+      async (error: unknown) => {
+        throw withAdvice(error, (await inspect().catch(() => undefined))?.advice);
+      },
+    ),
   );
   const isFollowing = agent && standby && (await startStandby(call, agent, timeoutMs));
   const backups = agent && !isFollowing ? await startBackups(call, agent, timeoutMs) : undefined;

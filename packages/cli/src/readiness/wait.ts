@@ -34,6 +34,8 @@ const pollBackoff = { firstMs: 100, growth: 1.15, maxMs: 500 };
 const SETTLE_MS = 1_000;
 /** How long to wait for optional parts once everything else is serving. This is enough for a small program to start. */
 const OPTIONAL_TIMEOUT_MS = 20_000;
+/** While nothing changes, `findObstacle` is asked after each such time. */
+const OBSTACLE_MS = 15_000;
 
 export interface WaitOptions {
   readonly timeoutMs: number;
@@ -43,6 +45,8 @@ export interface WaitOptions {
   readonly isEmbedded?: boolean;
   /** Whether it is enough that most pods of each workload are ready. The others may then fail, too. */
   readonly isMajorityEnough?: boolean;
+  /** Resolves with the reason if waiting can't help, although no pod has failed for good. */
+  readonly findObstacle?: () => Promise<string | undefined>;
 }
 
 /**
@@ -98,10 +102,11 @@ const optionalPart = (deployment: SystemDeployment): SystemDeployment => ({
 async function waitFor(
   deployment: SystemDeployment,
   deadline: number,
-  { report, isEmbedded, isMajorityEnough }: WaitOptions,
+  { report, isEmbedded, isMajorityEnough, findObstacle }: WaitOptions,
   giveUp: (reason: string) => Promise<void>,
 ): Promise<void> {
   let last: string | undefined;
+  let askAtMs = performance.now() + OBSTACLE_MS;
   // The watched containers' states as one string, and when it last changed. It must hold still for SETTLE_MS.
   let settling = { containers: "", since: 0 };
   const checkJobs = followJobs(deployment, report);
@@ -123,10 +128,13 @@ async function waitFor(
     const cause = pauseMs === pollBackoff.maxMs && pods.map(schedulingProblem).find(Boolean);
     const line = cause ? `${pending}; ${cause}` : pending;
     if (line !== last) report(line);
+    const isDue = line === last && performance.now() > askAtMs;
+    const obstacle = isDue ? await findObstacle?.() : undefined;
+    if (isDue || line !== last) askAtMs = performance.now() + OBSTACLE_MS;
     last = line;
     const allPods = [...pods, ...(await podsOfJobs(deployment))];
     const fatal = isMajorityEnough ? undefined : firstFatalReason(allPods);
-    const reason = fatal ?? (performance.now() > deadline ? timeoutReason(pending, allPods) : undefined);
+    const reason = fatal ?? obstacle ?? (performance.now() > deadline ? timeoutReason(pending, allPods) : undefined);
     if (reason) return giveUp(reason);
     await delay(pauseMs);
   }

@@ -323,6 +323,12 @@ export function whatToDoLines(advice: readonly Advice[] = []): string[] {
   return lines.length === 0 ? [] : ["", "What to do", ...lines.map((line) => `  ${line}`)];
 }
 
+/** Why waiting for the pods can't help. During an upgrade, the new release may be able to use the disk. */
+export function obstacleIn(summary: { advice?: readonly Advice[]; releases?: readonly unknown[] } | undefined) {
+  const { advice = [], releases = [] } = summary ?? {};
+  return advice[0]?.problem === "unusable-disk" && releases.length <= 1 ? "a member can't use its disk" : undefined;
+}
+
 /** For a command that has waited in vain for the members. */
 export function withAdvice(error: unknown, [first]: readonly Advice[] = []): unknown {
   if (!first || !(error instanceof CliError)) return error;
