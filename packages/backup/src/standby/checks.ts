@@ -1,6 +1,6 @@
 /** What must hold before a standby is promoted, and how much it then has. Pure. */
 
-import { type Acceptance, formatTime, isAccepted } from "@coracle/base";
+import { type Acceptance, formatTime, isAccepted, needing } from "@coracle/base";
 import { quoted } from "@coracle/base/quote";
 import { newestMoment, onPresentClock } from "../catalogue/coverage.ts";
 import type { Catalogue } from "../catalogue/types.ts";
@@ -66,10 +66,12 @@ export function checkSource(archive: SourceArchive, request: PromoteRequest, her
   const { rival } = attempts;
   if (kind === "rehearsal") return { ...attempts, rival: undefined, warnings: [] };
   const mayClose = kind !== "planned" && isAccepted(request, "--close-other-store");
-  if (source.fork && !mayClose) throw refusal(source.fork);
+  const refuse = (reason: string) =>
+    kind === "planned" ? refusal(reason) : needing(refusal(reason), "--close-other-store");
+  if (source.fork && !mayClose) throw refuse(source.fork);
   const other = rival && `Store ${rival.store} in ${formatLocation(rival.location)}`;
   if (rival && !mayClose)
-    throw refusal(
+    throw refuse(
       `${other} has claimed the source's place at ${formatTime(rival.atMs)}. ${wayOnFrom(archive, rival)} ` +
         "If it is lost, promote with --close-other-store and without --planned. That closes it, and has none of its writes.",
     );

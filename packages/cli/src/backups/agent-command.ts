@@ -85,7 +85,10 @@ async function start(
   errorOutput?: PassThrough,
 ): Promise<{ output: Readable; failure: Promise<Error | undefined> }> {
   const pod = await readyPodOf(agent).catch((cause: Error) => {
-    const advice = `Its backups can be read without it: --from ${quoted(urlOf(agent.settings))}`;
+    const advice =
+      args[0] === "promote"
+        ? "A promotion needs it. Run this command again once it is ready."
+        : `Its backups can be read without it: --from ${quoted(urlOf(agent.settings))}`;
     throw new CliError(`The backup agent is down: ${cause.message}. ${advice}`, { cause });
   });
   // The key goes through stdin, since arguments appear in the API server's audit log. A failing input disconnects.
