@@ -28,6 +28,7 @@ it.each([
   ["whitewater", "move wait:20 move reinstall:1"],
   ["whitewater", "restore-closed"],
   ["whitewater", "snapshot old-all:accept,0 empty-most:1"],
+  ["whitewater", "empty-all:restore standby"],
   ["kvstore", "restore-closed"],
   ["kvstore", "reshard:2 snapshot reinstall:0 old-shard:accept,0,0"],
   ["kvstore", "members:2 reinstall:0 snapshot:cold members:4 swap-all:accept,0"],

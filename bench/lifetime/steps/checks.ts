@@ -28,8 +28,8 @@ export async function check(life: Life): Promise<number> {
 function verify(life: Life): Promise<Attempt> {
   const onAttempt = ({ stdout, output }: Attempt): void => {
     const { verdict, members = [] } = JSON.parse(stdout || "{}") as Partial<Verification>;
-    if (!life.hasDamage && (verdict === "damaged" || members.some(({ repairs }) => repairs)))
-      life.report("differ", `No step has damaged a file, but verify says:\n${output}`);
+    const found = Math.max(Number(verdict === "damaged"), ...members.map(({ repairs = 0 }) => repairs));
+    if (found > life.damages) life.report("differ", `${life.damages} steps have damaged a disk, but:\n${output}`);
   };
   return operate(life, ["verify", life.site.system], { onAttempt });
 }

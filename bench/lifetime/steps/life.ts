@@ -77,8 +77,8 @@ export interface Life {
   isRehearsing?: boolean;
   /** From an accepted loss until the agent has looked whether a standby has replaced the store on those disks. */
   isOnAcceptedDisks?: boolean;
-  /** Whether a step has ever damaged a file. */
-  hasDamage?: boolean;
+  /** How many steps have left one member with a disk that it may have to repair. */
+  damages: number;
   isAgentAway: boolean;
   hasGuard: boolean;
   /** Until the store is whole again. */

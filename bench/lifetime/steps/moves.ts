@@ -62,7 +62,8 @@ async function follow(life: Life): Promise<Life> {
     const { standby, advice: [forDisks] = [], ready, pods } = await statusAt(there);
     if (forDisks) await mendDisks(there, forDisks);
     const [advice] = (standby && "advice" in standby && standby.advice) || [];
-    if (standby?.state === "following" && ready === pods?.length && !forDisks) return true;
+    const isCurrent = standby?.state === "following" && standby.store === present;
+    if (isCurrent && ready === pods?.length && !forDisks) return true;
     if (advice?.action === "recreate") {
       await operate(there, ["down", life.site.system, "--delete-data", "--no-backup", "--yes"]);
       await setUp(present);
@@ -123,7 +124,7 @@ export const MOVES: Readonly<Record<string, Step>> = {
   }),
   move: step(
     async (life, _, mishap) => {
-      await operate(await follow(life), promote(life, "--planned"), { mishap });
+      await operate(await follow(life), promote(life, "--planned"), { mishap, isComplete: true });
       await changePlaces(life, await life.site.replicas());
     },
     { kind: "move" },
@@ -170,7 +171,7 @@ export const MOVES: Readonly<Record<string, Step>> = {
       const vanish = () => Promise.all([site.scale(0), site.scaleAgent(0), ...pods.map((pod) => site.deletePod(pod))]);
       await withFault(site, "pause", pods, () => vanish().then(() => sleep(STATUS_PAUSE_MS)));
       const lostAtMs = Date.now();
-      const { stdout, toMs } = await operate(there, promote(life), { mishap });
+      const { stdout, toMs } = await operate(there, promote(life), { mishap, isComplete: true });
       // After an interrupt, the repeated command may no longer say it.
       const fromMs = (JSON.parse(stdout) as PromoteResult).completeAtMs ?? life.archived.at(-1)?.timeMs ?? 0;
       ledger.addRewind({ fromMs: lostAtMs, toMs, isCertain: true, targets: ledger.during({ fromMs, toMs: lostAtMs }) });
