@@ -19,7 +19,7 @@ const topic = (weight: number, names: string): Topic => ({ weight, steps: names.
 export const TOPICS: Readonly<Record<string, Topic>> = {
   members: topic(2, "failover switchover rollout members reshard replace-disk"),
   volumes: topic(4, "snapshot old-one empty-one copy-one old-all swap-all empty-all empty-most"),
-  shards: topic(2, "snapshot reshard old-shard empty-shard"),
+  shards: topic(4, "snapshot reshard old-shard empty-shard"),
   damage: topic(1, "bad-entry bit-flip compact replace-disk"),
   restores: topic(2, "backup-file restore-file restore-time restore-newest undo reinstall"),
   agent: topic(1, "backup verify-archive kill-agent agent-off rotate-key"),
