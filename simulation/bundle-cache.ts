@@ -1,6 +1,7 @@
 /** Bundling takes as long as a short run, so its result is kept until one of its files changes. */
-import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFile } from "@coracle/base/files";
 
 const FOLDER = "node_modules/.cache/coracle-simulation";
 
@@ -25,8 +26,8 @@ export async function cached(root: string, name: string, build: () => Promise<Bu
   if (bundle.inputs.some(isNewer)) return bundle.code;
   mkdirSync(join(root, FOLDER), { recursive: true });
   // Several searches may start at once.
-  writeFileSync(`${file}.${process.pid}`, JSON.stringify({ ...bundle, stamps: stampsOf(bundle) }));
-  renameSync(`${file}.${process.pid}`, file);
+  const draft = `${file}.${process.pid}`;
+  await replaceFile(file, JSON.stringify({ ...bundle, stamps: stampsOf(bundle) }), { draft, durable: false });
   return bundle.code;
 }
 

@@ -57,7 +57,7 @@ export function drawSequence(
 ): Sequence {
   const sequence = [...parseSequence(`snapshot backup-file ${upgrades ? "upgrade" : ""}`)];
   const isAboutShards = Boolean(weights?.["old-shard"] || weights?.["empty-shard"]);
-  const shardsFrom = store.name === "kvstore" ? length * random.between(0.3, 0.6) * Number(!isAboutShards) : Infinity;
+  const shardsFrom = store.name === "kvstore" ? length * random.between(0.3, 0.6) : Infinity;
   const flags = { mayShard: false, isAgentAway: false, hasGuard: false, canUndo: false };
   const first: State = {
     store,
@@ -69,8 +69,10 @@ export function drawSequence(
     ...flags,
     weights,
   };
-  while (sequence.length < length)
-    sequence.push(drawStep({ ...sequence.reduce(stateAfter, first), mayShard: sequence.length >= shardsFrom }, random));
+  while (sequence.length < length) {
+    const mayShard = isAboutShards || sequence.length >= shardsFrom;
+    sequence.push(drawStep({ ...sequence.reduce(stateAfter, first), mayShard }, random));
+  }
   return sequence.slice(0, length);
 }
 
