@@ -67,7 +67,8 @@ function expectKept(report: DrillReport, faults: readonly string[]): void {
   expect(report.skipped).toEqual([]);
   expect(report.lost).toEqual([]);
   expect(report.isLinearizable).toBe(true);
-  expect(report.operations.writes).toBeGreaterThan(200);
+  // The drill waits for a write before the first fault, and after each. How many more there are depends on the disk.
+  expect(report.operations.writes).toBeGreaterThan(faults.length);
   expect(report.faults.map(({ fault }) => fault).sort()).toEqual([...faults].sort());
 }
 

@@ -40,7 +40,8 @@ async function drill(faults: readonly string[], clients: number): Promise<DrillR
   expect(report.broken).toEqual([]);
   expect(report.skipped).toEqual([]);
   expect(report.faults.map(({ fault }) => fault).sort()).toEqual([...faults].sort());
-  expect(report.operations.writes).toBeGreaterThan(50);
+  // The drill waits for a write before the first fault, and after each. How many more there are depends on the disk.
+  expect(report.operations.writes).toBeGreaterThan(faults.length);
   return report;
 }
 
