@@ -6,6 +6,8 @@ import { KvStoreError } from "../errors.ts";
 
 /** At most this many members behind one name are asked. */
 const MAX_MEMBERS = 100;
+/** A replica that has not been up to date for longer is not copied. A failover takes less. */
+const MAX_STALE_MS = 30_000;
 
 interface FoundMember {
   readonly target: Target;
@@ -24,11 +26,7 @@ export const findReplica = async (
 
 /** Like `findReplica`, among these members. `where` describes them in the error. */
 export async function replicaAmong(targets: readonly Target[], where: string): Promise<Target> {
-  const found = await reachableAmong(targets);
-  const replicas = found
-    .filter(({ status }) => status.role === "replica" && status.inSync.includes(status.id))
-    .sort((a, b) => staleness(a) - staleness(b));
-  const chosen = replicas[0] ?? found.find(({ status }) => status.role === "primary");
+  const chosen = chooseMember(await reachableAmong(targets));
   if (chosen) return chosen.target;
   throw new KvStoreError(
     "connection",
@@ -36,8 +34,22 @@ export async function replicaAmong(targets: readonly Target[], where: string): P
   );
 }
 
+/**
+ * A replica's own in-sync set is the last that it has heard of, and on an old disk that names it too. So it must also
+ * have been up to date lately, and a primary that answers has the last word.
+ */
+export function chooseMember<T extends Pick<FoundMember, "status">>(found: readonly T[]): T | undefined {
+  const [primary] = found
+    .filter(({ status }) => status.role === "primary")
+    .sort((a, b) => b.status.epoch - a.status.epoch);
+  const isInSync = (member: T): boolean =>
+    (primary ?? member).status.inSync.includes(member.status.id) && staleness(member) <= MAX_STALE_MS;
+  const replicas = found.filter((member) => member.status.role === "replica" && isInSync(member));
+  return replicas.sort((a, b) => staleness(a) - staleness(b))[0] ?? primary;
+}
+
 /** JSON has no Infinity, so an unknown staleness arrives as null. */
-const staleness = ({ status }: FoundMember): number => status.staleMs ?? Number.POSITIVE_INFINITY;
+const staleness = ({ status }: Pick<FoundMember, "status">): number => status.staleMs ?? Number.POSITIVE_INFINITY;
 
 async function targetsBehind(target: Target): Promise<Target[]> {
   if (target.tunnel) return (await target.tunnel.members()).slice(0, MAX_MEMBERS).map((host) => ({ ...target, host }));
