@@ -35,6 +35,8 @@ const RETRY_MS = 4000;
 const MAIN_STEP = /^(Restore|Replace|Accept the|Skip the|Back up|Scale|Compact|Verify|Promote)/m;
 /** It has neither such a title nor a timeout. */
 const SWITCHOVER = "switchover";
+/** A member that is away while they install a backup copies it from the leader, and counts that as a repair. */
+const INSTALLERS = ["promote", "restore"];
 const MAX_MISHAP_DELAY_MS = 2000;
 const WATCH_MS = 20;
 /** A command has several waits, each with its timeout. After this many, it counts as hung. */
@@ -58,7 +60,7 @@ export async function attempt(life: Life, words: readonly string[], mishap?: Mis
       () => false,
     )
     .finally(() => clearTimeout(watchdog));
-  const [isOk] = await Promise.all([ended, mishap && strike(life, command, mishap, words[0] !== SWITCHOVER)]);
+  const [isOk] = await Promise.all([ended, mishap && strike(life, command, mishap, words[0])]);
   cluster.signal.throwIfAborted();
   const [stdout, output] = [command.stdout(), command.output()];
   const shown = words[0] === "status" ? output.replace(/\n */g, " ") : output;
@@ -66,13 +68,14 @@ export async function attempt(life: Life, words: readonly string[], mishap?: Mis
   return { words, fromMs, toMs: Date.now(), isOk, stdout, output };
 }
 
-async function strike(life: Life, command: Command, mishap: Mishap, hasTitle: boolean): Promise<void> {
+async function strike(life: Life, command: Command, mishap: Mishap, verb = ""): Promise<void> {
   const delayMs = life.random.next() ** 2 * MAX_MISHAP_DELAY_MS;
-  while (hasTitle && command.isRunning() && !MAIN_STEP.test(command.output())) await pause(WATCH_MS);
+  while (verb !== SWITCHOVER && command.isRunning() && !MAIN_STEP.test(command.output())) await pause(WATCH_MS);
   await pause(delayMs);
   if (!command.isRunning()) return;
   life.site.record("mishap", typeof mishap === "string" ? mishap : "weather");
   life.mishaps.push(mishap);
+  if (INSTALLERS.includes(verb) && (typeof mishap === "function" || mishap === "leader")) life.damages++;
   if (typeof mishap === "function") await mishap(life);
   else if (mishap === "leader") await killLeader(life);
   else if (mishap === "agent") await killAgent(life);
