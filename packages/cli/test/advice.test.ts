@@ -188,14 +188,16 @@ test("a shard of another store is replaced only while the others serve all slots
   expect(advised(survey, { shards: marked })).toMatchObject([expect.stringContaining("delete pvc data-m-1")]);
 });
 
-test("a shard 0 of another store is emptied, and not the shard that serves", () => {
+test.each([0, 1])("shard %i on another store's disks is emptied, and not the shard that serves", (shard) => {
   const survey = surveyOf([
     { ...ready, shard: 0 },
     { ...ready, shard: 1 },
   ]);
   const shards = shardsWith("No shard has said that it owns 8192 slots", 8192);
-  [shards.shards[0].isForeign, shards.shards[0].slots, shards.shards[1].slots] = [true, 0, 8192];
-  expect(advised(survey, { shards })).toEqual(["kubectl delete pvc data-m-0 --wait=false; kubectl delete pod m-0"]);
+  [shards.shards[shard].isForeign, shards.shards[shard].slots, shards.shards[1 - shard].slots] = [true, 0, 8192];
+  expect(advised(survey, { shards })).toEqual([
+    `kubectl delete pvc data-m-${shard} --wait=false; kubectl delete pod m-${shard}`,
+  ]);
 });
 
 test("slots without an owner are restored into the shard that has none", () => {

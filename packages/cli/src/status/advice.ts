@@ -217,14 +217,24 @@ const foreignDisksOfLostShard: Rule = ({ survey, foreign }, { kubectl }) => {
   return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];
 };
 
-const hasForeignFirstShard = (shards: Findings["shards"]): boolean =>
-  shards?.shards.some(({ shard, isForeign }) => shard === 0 && isForeign) === true;
+/** Only if every shard has spoken can slots be without an owner. */
+const areSlotsLost = ({ shards, dataLoss }: Findings): boolean =>
+  !dataLoss &&
+  shards?.problems.some((text) => text.startsWith("No shard has said that it owns")) === true &&
+  !shards.problems.some((text) => text.includes("has no primary that can be reached"));
 
-/** A loss was accepted on such disks. Once they are empty, `status` names the restore of that shard. */
-const foreignFirstShard: Rule = ({ survey, shards }, { kubectl }) => {
-  const members = survey.members.filter((member) => shardOf(member) === 0);
-  if (!hasForeignFirstShard(shards) || members.length === 0) return [];
-  const reason = `The disks of shard 0 are of another store than the shards that serve, so it gets no slots. ${SNAPSHOT_FIRST}`;
+/** No slot finds a new owner while one of these runs. */
+const blockingShardsOf = (findings: Findings): number[] =>
+  findings.shards?.shards.flatMap(({ shard, isForeign }) =>
+    isForeign && (shard === 0 || areSlotsLost(findings)) ? shard : [],
+  ) ?? [];
+
+/** A loss was accepted on another store's disks. Once they are empty, `status` names the restore of that shard. */
+const blockingShards: Rule = (findings, { kubectl }) => {
+  const numbers = blockingShardsOf(findings);
+  const members = findings.survey.members.filter((member) => numbers.includes(shardOf(member) ?? -1));
+  if (members.length === 0) return [];
+  const reason = `The disks of shard ${numbers.join(", ")} are of another store than the shards that serve, so it gets no slots. ${SNAPSHOT_FIRST}`;
   return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];
 };
 
@@ -265,11 +275,9 @@ export const foreignShards: Rule = (findings, { scale, kubectl }) => {
   ];
 };
 
-/** Only if every shard has spoken can slots be without an owner. */
-const lostSlots: Rule = ({ survey, shards, dataLoss }, commands) => {
-  if (dataLoss || hasForeignFirstShard(shards)) return [];
-  if (!shards?.problems.some((text) => text.startsWith("No shard has said that it owns"))) return [];
-  if (shards.problems.some((text) => text.includes("has no primary that can be reached"))) return [];
+const lostSlots: Rule = (findings, commands) => {
+  const { survey, shards } = findings;
+  if (!shards || !areSlotsLost(findings) || blockingShardsOf(findings).length > 0) return [];
   if (survey.isStandby) {
     const reason =
       "A shard of this standby has lost its disks. The standby can be promoted, but not resharded. " +
@@ -297,7 +305,7 @@ const lostSlots: Rule = ({ survey, shards, dataLoss }, commands) => {
 
 const RULES: readonly Rule[] = [
   foreignDisksOfLostShard,
-  foreignFirstShard,
+  blockingShards,
   missingData,
   absentMembers,
   stuckEntries,

@@ -60,12 +60,13 @@ export async function withMovesPaused<T>(
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     try {
       const known = (await readLayout(target))?.shards ?? [];
-      const wanted = jsonIn<ReshardProgress>(await callOnce(target, "CLUSTER", "PROGRESS")).wanted ?? 0;
+      const progress = jsonIn<ReshardProgress>(await callOnce(target, "CLUSTER", "PROGRESS"));
       const isCensus = attempt >= ATTEMPTS_BEFORE_LOST;
-      const answers = await allSettledOrThrow(shardsToAsk(known, isCensus).map(pauseShard)).catch((error: unknown) =>
+      const asked = shardsToAsk(known, progress.shards, isCensus);
+      const answers = await allSettledOrThrow(asked.map(pauseShard)).catch((error: unknown) =>
         Promise.reject(unchangedError(error)),
       );
-      const plan = planRestore(answers, { ...scope, wanted, isCensus });
+      const plan = planRestore(answers, { ...scope, wanted: progress.wanted ?? 0, isCensus });
       if (plan) return await work(plan.map((shard) => ({ ...shard, owns: keyFilterOf(shard.slots) })));
     } finally {
       for (const client of clients.splice(0)) await client[Symbol.asyncDispose]();

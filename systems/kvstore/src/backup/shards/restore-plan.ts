@@ -11,7 +11,7 @@ import { coverAllSlots } from "../../find-shards.ts";
 import type { Layout, ShardLayout } from "../../server/cluster/layout.ts";
 import { EPOCH_GAP } from "../../shards/record.ts";
 import { countSlots, SLOTS, type SlotRanges, without } from "../../shards/slot.ts";
-import type { LostSlots } from "../../shards/types.ts";
+import type { LostSlots, ShardProgress } from "../../shards/types.ts";
 
 export interface RestoreScope extends Acceptance {
   /** Restore only this shard. The others keep their keys. */
@@ -39,8 +39,17 @@ interface PlanOptions extends RestoreScope {
   readonly isCensus: boolean;
 }
 
-export const shardsToAsk = (known: readonly ShardLayout[], isCensus: boolean): readonly ShardLayout[] =>
-  known.filter(({ members, slots }) => members.length > 0 && (isCensus || slots.length > 0));
+/** Throws `refused` if one of them has another store's disks, since it would never answer. */
+export function shardsToAsk(
+  known: readonly ShardLayout[],
+  reported: readonly Pick<ShardProgress, "shard" | "isForeign">[],
+  isCensus: boolean,
+): readonly ShardLayout[] {
+  const asked = known.filter(({ members, slots }) => members.length > 0 && (isCensus || slots.length > 0));
+  if (reported.some(({ shard, isForeign }) => isForeign && asked.some((each) => each.shard === shard)))
+    throw unchangedRefusal("The shards have the disks of different stores; `coracle status kvstore` says what to do.");
+  return asked;
+}
 
 /** Undefined if the answers don't settle it, so that the shards must be asked again. */
 export function planRestore<T extends ShardAnswer>(
