@@ -18,8 +18,9 @@ type Effect = (pods: readonly RunningPod[], spec: Spec) => Promise<ActiveFault["
 
 const { network, random } = kernel.machine;
 
+/** Those of a pod that has just ended may be deleted by now. */
 const volumesOf = ({ mounts }: RunningPod): Directory[] =>
-  mounts.flatMap(({ hostPath, isReadOnly }) => (isReadOnly ? [] : (kernel.entryAt(hostPath) as Directory)));
+  mounts.flatMap(({ hostPath, isReadOnly }) => (isReadOnly ? [] : ((kernel.entryAt(hostPath) as Directory) ?? [])));
 
 /** The faults whose effects in the embedded cluster need a real machine. The others are its own. */
 const EFFECTS: Readonly<Record<string, Effect>> = {

@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { type AgentStatus, fetchBackup, openDestination, parseIdentities } from "@coracle/backup/archive";
 import { formatTime, messageOf } from "@coracle/base";
 import type { Verification } from "@coracle/base/integrity";
+import { loadCatalogues } from "../../../packages/backup/dist/catalogue/load.js";
+import { PromotionRecords } from "../../../packages/backup/dist/succession/records.js";
+import { closingClaimOf, whoServes } from "../../../packages/backup/dist/succession/who-serves.js";
 import { tempDir, withCleanup } from "../../harness/cleanup.ts";
 import { requestJson } from "../http.ts";
 import { type Attempt, operate } from "./commands.ts";
@@ -22,6 +25,16 @@ export async function check(life: Life): Promise<number> {
   life.site.cluster.signal.throwIfAborted();
   if (problem) life.report("archive", problem);
   return size;
+}
+
+/** Whether the archive has a claim that will close the store, unless its agent has a reason to ignore that. */
+export async function isClaimed({ site, other, archived, archiveUrl }: Life): Promise<boolean> {
+  const store = archived.at(-1)?.store;
+  if (!other || store === undefined) return false;
+  using destination = await openDestination(archiveUrl);
+  const catalogues = await loadCatalogues({ destination }, site.system);
+  const promotions = await new PromotionRecords({ destination }, site.system).load();
+  return closingClaimOf(whoServes({ catalogues, promotions, nowMs: Date.now() }, store)) !== undefined;
 }
 
 /** A member that repairs itself would hide that its data had gone wrong. */

@@ -11,7 +11,7 @@ import { formatTime, messageOf } from "@coracle/base";
 import { Random } from "@coracle/sim";
 import { defer, withCleanup } from "../../harness/cleanup.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "../cluster.ts";
-import { check } from "./checks.ts";
+import { check, isClaimed } from "./checks.ts";
 import { Ledger } from "./ledger.ts";
 import { Fault, type Life, type Mishap } from "./life.ts";
 import { install, recover } from "./operator.ts";
@@ -46,6 +46,8 @@ export interface PlayOptions {
 /** The client writes for this long before a step, so that each has writes that no check has seen. */
 const LEAD_MS = 400;
 const MAX_OVERLAP_DELAY_MS = 1500;
+/** An agent may need a minute to find that a claim concerns its store. */
+const NEXT_CLAIMS_MS = 70_000;
 
 /** On the embedded cluster. `transcript` is the file for all that commands and pods print. */
 export const playSteps = (
@@ -147,5 +149,10 @@ async function play(life: Life, actions: readonly Action[], { played, advised }:
   await Promise.all(actions.map(perform));
   await recover(life);
   const facts = [`${await check(life)} keys`, `${Math.round((Date.now() - startMs) / 1000)} s`];
+  // The next step could hide that the store is about to close.
+  if (!life.isAgentAway && (await isClaimed(life))) {
+    await sleep(NEXT_CLAIMS_MS, undefined, { signal });
+    await recover(life);
+  }
   console.error(`${title}: ${[...advised.slice(advisedBefore), ...facts].join(", ")}`);
 }
