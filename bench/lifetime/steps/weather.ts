@@ -1,5 +1,6 @@
 /** Faults that last for some seconds, and so may meet a command. Only a swarm draws them. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "@coracle/base";
 import type { Random } from "@coracle/sim";
 import { withFault } from "./disks.ts";
 import type { Life } from "./life.ts";
@@ -25,6 +26,11 @@ interface Weather {
   readonly more?: object;
 }
 
+/** A command may stop them between the choice and the fault. */
+function unlessPodsHaveEnded(error: unknown): void {
+  if (!/was not injected: (None of .* runs|.* was deleted meanwhile)/.test(messageOf(error))) throw error;
+}
+
 const lasting = ({ kind, on, more }: Weather): Step => ({
   kind: "event",
   weight: 0,
@@ -35,7 +41,7 @@ const lasting = ({ kind, on, more }: Weather): Step => ({
     const { site } = life;
     const pods = on === "agent" ? site.agents : on === "commands" ? undefined : membersNamed(life, target);
     const wait = () => sleep(1000 * Number(seconds), undefined, { signal: site.cluster.signal });
-    if (pods?.length !== 0) await withFault(site, kind, pods, wait, more);
+    if (pods?.length !== 0) await withFault(site, kind, pods, wait, more).catch(unlessPodsHaveEnded);
   },
 });
 
