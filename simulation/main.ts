@@ -6,11 +6,13 @@ import { messageOf } from "@coracle/base";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULTS } from "../bench/lifetime/steps/life.ts";
 import { parseSequence } from "../bench/lifetime/steps/sequence.ts";
+import { TOPICS } from "../bench/lifetime/steps/swarm.ts";
 import { bundlePrograms } from "./bundle.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Order, Result } from "./operator.ts";
 import { Pairs } from "./pairs.ts";
 import { shrink } from "./shrink.ts";
+import { Transcript } from "./transcript.ts";
 import { openWorld } from "./world.ts";
 
 const FOUND = 1;
@@ -30,17 +32,19 @@ function knownSteps(text: string): string {
   }
 }
 
+const topics = Object.entries(TOPICS).map(([name, { steps }]) => `  ${name}: ${steps.join(" ")}`);
 const options = new Command("npm run simulate --")
   .description("Runs a store, its archive and an operator on a simulated clock, disk, network and cluster.")
   .addOption(new Option("--system <name>", "the store").choices(["whitewater", "kvstore"]).default("whitewater"))
   .addOption(new Option("--mutant <name>", "put this bug back, in its own store").choices(Object.keys(MUTANTS)))
-  .option("--minutes <number>", "begin new seeds for this long", count)
+  .option("--minutes <number>", "begin new seeds for this long (default: run only --seeds)", count)
   .option("--seed <number>", "the first seed (default: a random one)", count)
   .option("--seeds <number>", "run at least so many", count, 1)
   .option("--steps <number>", "how many steps each seed draws", count, 20)
   .option("--play <steps>", "these steps instead, as a run has printed them", knownSteps)
   .option("--no-shrink", "don't look for fewer steps that show a fault")
   .option("--keep-going", "go on with the next seed after a fault")
+  .addHelpText("after", `\nSteps, by topic:\n${topics.join("\n")}\nbench/lifetime/steps/table.ts has their arguments.`)
   .exitOverride(({ exitCode }) => process.exit(exitCode && WRONG_CALL))
   .parse()
   .opts<{
@@ -61,14 +65,21 @@ const root = process.cwd();
 const out = join(root, "bench/out");
 const firstSeed = options.seed ?? Math.floor(Math.random() * 2 ** 31);
 const run = await openWorld(root, await bundlePrograms(root, options.mutant));
-// Without this, LMDB's temporary files would stay.
+let running: Transcript | undefined;
 for (const signal of ["SIGINT", "SIGTERM"] as const)
-  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+  process.on(signal, () => {
+    if (running) {
+      console.log(`Seed ${running.seed} was interrupted ${running.step ? `in step ${running.step}` : "at its start"}.`);
+      save(running.seed, running.text);
+    }
+    process.exit(128 + constants.signals[signal]);
+  });
 const cpuSeconds = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
 async function play(seed: number, steps = options.play ?? "") {
   const order: Order = { system, seed, steps: options.steps, play: steps };
-  const { stdout, stderr, crashes, ...rest } = await run(seed, ["operator", JSON.stringify(order)]);
+  running = new Transcript(seed);
+  const { stdout, stderr, crashes, ...rest } = await run(seed, ["operator", JSON.stringify(order)], running);
   if (stdout === "") {
     console.error(`Seed ${seed} could not be played.\n${stderr}`);
     process.exit(WRONG_CALL);
@@ -83,7 +94,7 @@ async function play(seed: number, steps = options.play ?? "") {
     ...crashes.map((text) => `A process has crashed.\n${text}`),
     ...faults.map(({ kind, text }) => `After step ${played.length}, ${FAULTS[kind]}.\n${text}`),
   ];
-  return { ...rest, played, names, finding: findings[0] };
+  return { ...rest, transcript: running.text, played, names, finding: findings[0] };
 }
 
 /** What two runs with the same fault have in common. */
@@ -119,13 +130,10 @@ function save(seed: number, transcript: string): void {
 }
 
 const pairs = new Pairs();
-let [steps, coverage] = [0, ""];
+let [steps, report] = [0, ""];
 // Also after an interrupt.
-process.on("exit", () => {
-  if (coverage) console.log(`${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.\n${coverage}`);
-});
-if (options.minutes !== undefined)
-  console.error(`Searching from seed ${firstSeed}. Each seed prints a line at its end, which may take minutes.`);
+process.on("exit", () => report && console.log(report));
+if (options.minutes !== undefined) console.error(`Searching from seed ${firstSeed}.`);
 for (let seed = firstSeed; seed < firstSeed + options.seeds || process.uptime() < 60 * (options.minutes ?? 0); seed++) {
   const result = await play(seed);
   const { played, names, finding, trace, virtualMs } = result;
@@ -138,7 +146,8 @@ for (let seed = firstSeed; seed < firstSeed + options.seeds || process.uptime() 
   // After each seed, so that a search that is interrupted has its report too.
   if (options.minutes !== undefined) {
     const { summary, text } = pairs.report(names);
-    coverage = `${summary} See ${write(`${firstSeed}-missing-pairs.txt`, text)}.`;
+    const file = write(`${firstSeed}-missing-pairs.txt`, text);
+    report = `${steps} steps took ${Math.round(cpuSeconds())} s of CPU time.\n${summary} See ${file}.`;
   }
   if (finding) await explain(seed, result);
   else if (options.minutes === undefined) save(seed, result.transcript);

@@ -10,6 +10,7 @@ import { entryAt } from "./node/file-calls.ts";
 import { libraries, requireSimulated, simulateGlobals } from "./node/modules.ts";
 import { NODE_PATH, processObjectOf } from "./node/process.ts";
 import { type ThreadStarter, threadsOf } from "./node/threads.ts";
+import type { Transcript } from "./transcript.ts";
 
 /** The programs, as shared-code.ts leaves them. */
 interface Code {
@@ -23,7 +24,6 @@ export interface Run {
   /** What the program has written to its standard output and error. */
   readonly stdout: string;
   readonly stderr: string;
-  readonly transcript: string;
   /** A hash of all events, and of all that was printed. */
   readonly trace: string;
   readonly crashes: readonly string[];
@@ -47,17 +47,15 @@ export async function openWorld(root: string, bundle: string) {
     namespaceOf(requireSimulated(name)),
   );
 
-  return async (seed: number, command: readonly string[]): Promise<Run> => {
+  return async (seed: number, command: readonly string[], transcript: Transcript): Promise<Run> => {
     const files = new Directory();
     for (const name of ["tmp", "home"]) files.entries.set(name, new Directory());
     files.entries.set(CHECKOUT.slice(1), checkout);
-    const lines: string[] = [];
     const machine: Machine = new Machine(seed, files, {
       start: (process) => start(code, process, record),
       enter: (process) => code.enter(process.variables),
     });
-    const record = (source: string, text: string) =>
-      void lines.push(text.replace(/^/gm, `${new Date(machine.wallMs).toISOString().slice(11, 23)} ${source}: `));
+    const record = (source: string, text: string) => transcript.add(machine.wallMs, source, text);
     Machine.running = machine;
     const host = machine.network.addHost("operator", "127.9.0.1");
     const pipes = [machine.network.pipe(), machine.network.pipe()];
@@ -70,12 +68,9 @@ export async function openWorld(root: string, bundle: string) {
       end.attach(reader).read((packet) => (typeof packet === "string" ? reader.holds-- : outputs[at]?.push(packet)));
     await machine.run(reader);
     for (const process of [...machine.processes.values()]) process.signal("SIGKILL");
-    const [[stdout = "", stderr = ""], transcript] = [
-      outputs.map((chunks) => String(Buffer.concat(chunks))),
-      lines.join("\n"),
-    ];
-    const trace = createHash("sha256").update(`${machine.trace} ${transcript}`).digest("hex").slice(0, 16);
-    return { stdout, stderr, transcript, trace, crashes: machine.crashes, virtualMs: machine.scheduler.now };
+    const [stdout = "", stderr = ""] = outputs.map((chunks) => String(Buffer.concat(chunks)));
+    const trace = createHash("sha256").update(`${machine.trace} ${transcript.text}`).digest("hex").slice(0, 16);
+    return { stdout, stderr, trace, crashes: machine.crashes, virtualMs: machine.scheduler.now };
   };
 }
 

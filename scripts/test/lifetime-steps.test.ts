@@ -108,7 +108,12 @@ describe("the steps", () => {
     expect(Object.keys(STEPS).filter((name) => swarmWeightOf(STEPS[name]) > 0 && !reached.has(name))).toEqual([]);
   });
 
-  it.each(["flood", "backup!flood", "backup!failover", "backup:"])("don't include %s", (text) => {
-    expect(() => parseSequence(text)).toThrow(`"${text}" is no step.`);
+  it.each([
+    ["flood", '"flood" is no step.'],
+    ["backup:", '"backup:" is no step.'],
+    ["backup!flood", '"flood" is no mishap.'],
+    ["backup!failover", '"failover" is no mishap.'],
+  ])("don't include %s", (text, message) => {
+    expect(() => parseSequence(text)).toThrow(message);
   });
 });

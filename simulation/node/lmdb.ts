@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Database, RootDatabaseOptionsWithPath } from "lmdb";
 import * as real from "lmdb";
+import { removeAtExit } from "../../packages/backup/dist/remove-at-exit.js";
 import type { File } from "../machine/files.ts";
 import { current } from "../machine/machine.ts";
 import { entryAt, fileCalls } from "./file-calls.ts";
@@ -24,7 +25,7 @@ const PAGE_BYTES = 4096;
 const BOOT_IDS = [160, PAGE_BYTES + 160];
 const inMemory = statSync("/dev/shm", { throwIfNoEntry: false }) ? "/dev/shm" : tmpdir();
 const scratch = mkdtempSync(join(inMemory, "coracle-simulation-"));
-process.once("exit", () => rmSync(scratch, { recursive: true }));
+removeAtExit(scratch);
 
 /** By the lock file, as in lmdb. */
 const environments = () => new Map<File, Environment>();

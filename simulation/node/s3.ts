@@ -17,7 +17,34 @@ interface Request {
   readonly ContinuationToken?: string;
 }
 
-type Objects = Map<string, Buffer>;
+/** A long run leaves so many objects that a listing must not look at all of them. */
+class Objects extends Map<string, Buffer> {
+  readonly #sorted: string[] = [];
+
+  override set(key: string, content: Buffer): this {
+    if (!this.has(key)) this.#sorted.splice(this.#countUpTo(key), 0, key);
+    return super.set(key, content);
+  }
+
+  override delete(key: string): boolean {
+    if (this.has(key)) this.#sorted.splice(this.#countUpTo(key) - 1, 1);
+    return super.delete(key);
+  }
+
+  keyAfter(text: string): string | undefined {
+    return this.#sorted[this.#countUpTo(text)];
+  }
+
+  #countUpTo(text: string): number {
+    let [low, high] = [0, this.#sorted.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#sorted[middle] as string) <= text) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
 
 const MAX_KEYS = 1000;
 const buckets = new WeakMap<Machine, Objects>();
@@ -25,11 +52,16 @@ const buckets = new WeakMap<Machine, Objects>();
 const errorOf = (name: string, httpStatusCode: number): Error =>
   Object.assign(new Error(name), { name, $metadata: { httpStatusCode } });
 
-function list(objects: Objects, { Prefix = "", Delimiter, StartAfter = "", ContinuationToken }: Request) {
+function list(objects: Objects, { Prefix = "", Delimiter, StartAfter = "", ContinuationToken = "" }: Request) {
   const { random } = Machine.running;
   const folded = (key: string): string => (Delimiter && key.slice(0, key.indexOf(Delimiter, Prefix.length) + 1)) || key;
-  const keys = [...objects.keys()].filter((key) => key.startsWith(Prefix) && key > StartAfter);
-  const names = [...new Set(keys.map(folded))].filter((name) => name > (ContinuationToken ?? "")).sort();
+  const names: string[] = [];
+  const first = objects.has(Prefix) ? Prefix : objects.keyAfter(Prefix);
+  for (let key = StartAfter < Prefix ? first : objects.keyAfter(StartAfter); key?.startsWith(Prefix);) {
+    const name = folded(key);
+    if (name > ContinuationToken) names.push(name);
+    key = objects.keyAfter(name === key ? key : `${name}\uffff`);
+  }
   const page = names.slice(0, random.chance(0.1) ? 1 + random.int(10) : MAX_KEYS);
   return {
     Contents: page.flatMap((Key) => (objects.has(Key) ? { Key, Size: objects.get(Key)?.length } : [])),
@@ -62,7 +94,7 @@ class S3Client {
   async send(command: Command, { abortSignal: signal }: { abortSignal: AbortSignal }): Promise<object> {
     const [machine, { code, delayMs }] = [Machine.running, faultOf("sync", "/bucket")];
     const { random, scheduler } = machine;
-    const objects = buckets.get(machine) ?? new Map();
+    const objects = buckets.get(machine) ?? new Objects();
     buckets.set(machine, objects);
     const latencyMs = random.between(5, random.chance(0.01) ? 1000 : 40) + delayMs;
     let answer: object = errorOf("SlowDown", 503);

@@ -37,10 +37,10 @@ function parseAction(text: string): Action {
   const [, name = "", args, given] = /^([\w-]+)(?::([\w,]+))?(?:!([^!]+))?$/.exec(text) ?? [];
   const isWeather = given !== undefined && Object.hasOwn(WEATHER, given.replace(/:.*/, ""));
   const mishap = isWeather ? parseAction(given) : MISHAPS.find((each) => each === given);
-  if (!Object.hasOwn(STEPS, name) || (given && !mishap))
-    throw new RangeError(
-      `"${text}" is no step. Steps: ${Object.keys(STEPS).join(", ")}. After !: ${[...MISHAPS, ...Object.keys(WEATHER)].join(", ")}.`,
-    );
+  if (!Object.hasOwn(STEPS, name))
+    throw new RangeError(`"${text}" is no step. Steps: ${Object.keys(STEPS).join(", ")}.`);
+  if (given && !mishap)
+    throw new RangeError(`"${given}" is no mishap. Mishaps: ${[...MISHAPS, ...Object.keys(WEATHER)].join(", ")}.`);
   return { name, args: args?.split(",") ?? [], mishap };
 }
 

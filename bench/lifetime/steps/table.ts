@@ -62,8 +62,13 @@ export interface Step {
 /** `list` has what the steps named `maker` have left. */
 function nthLast<T>(list: readonly T[], maker: string, back: Argument = 0): T {
   const found = list.at(-1 - Number(back));
-  if (found === undefined) throw new Fault("input", `Before this step, play ${Number(back) + 1} of "${maker}".`);
+  if (found === undefined) throw new Fault("input", `It needs ${Number(back) + 1} or more steps "${maker}" before it.`);
   return found;
+}
+
+function choiceOf(argument: Argument = "restore"): Loss["choice"] {
+  if (argument === "accept" || argument === "restore") return argument;
+  throw new Fault("input", `Its first argument must be "restore" or "accept".`);
 }
 
 const snapshotOf = ({ snapshots }: Life, back?: Argument) => nthLast(snapshots, "snapshot", back);
@@ -71,7 +76,6 @@ const snapshotOf = ({ snapshots }: Life, back?: Argument) => nthLast(snapshots, 
 /** Recent ones come more often: theirs is the history that the store has just left. */
 const drawBack = (count: number, random: Random): number => Math.floor(count * random.next() ** 2);
 const drawChoice = (random: Random): Loss["choice"] => random.pick(["restore", "accept"] as const);
-const choiceOf = (argument: Argument | undefined): Loss["choice"] => (argument === "accept" ? "accept" : "restore");
 const hasAgent = ({ isAgentAway }: State): boolean => !isAgentAway;
 const hasSnapshot = ({ snapshots }: State): boolean => snapshots > 0;
 const undoable = (): Partial<State> => ({ canUndo: true });
