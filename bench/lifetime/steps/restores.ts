@@ -19,9 +19,12 @@ export async function restore(life: Life, words: readonly string[], intent: Rest
   const { ledger, archived, loss } = life;
   const newest = archived.at(-1);
   const covers = words.includes("--shard") ? loss?.covers : undefined;
-  const onAttempt = ({ words: given, fromMs, toMs, isOk, stdout }: Attempt): void => {
+  const onAttempt = ({ words: given, fromMs, toMs, isOk, stdout, output }: Attempt): void => {
     const { timeMs, outcome, undo } = isOk ? (JSON.parse(stdout) as RestoreResult) : ({} as Partial<RestoreResult>);
     if (outcome === "repeated") return;
+    const shown = /^Restore .* as of (\S+Z)/m.exec(output)?.[1];
+    if (shown && timeMs && Date.parse(shown) !== timeMs)
+      life.report("untrue", `A restore has shown ${shown}, but its JSON has ${formatTime(timeMs)}.`);
     const named = { fromMs: timeMs ?? newest?.timeMs ?? 0, toMs: timeMs ?? toMs };
     const rewind: Rewind = { fromMs, toMs, covers, isCertain: isOk, targets: intent.targets ?? ledger.during(named) };
     ledger.addRewind(rewind);

@@ -224,7 +224,8 @@ async function planRebuilt(inputs: RestoreInputs, url: string, fetch: Fetch): Pr
     ...plan,
     name: momentIn(url, timeMs),
     findings: findingsOf(fetched),
-    run: async (context, present) => ({ result: { store, timeMs, ...(await plan.run(context, present)).result } }),
+    // A system may report the time of the last write in the file, but the moment that was rebuilt is later.
+    run: async (context, present) => ({ result: { store, ...(await plan.run(context, present)).result, timeMs } }),
   };
 }
 
