@@ -4,6 +4,7 @@
  * its requests here.
  */
 import { Readable } from "node:stream";
+import { partitionPoint } from "../../packages/drill/dist/anomalies/order.js";
 import { Machine } from "../machine/machine.ts";
 import { faultOf } from "./file-calls.ts";
 import { timerPromises } from "./timers.ts";
@@ -36,13 +37,7 @@ class Objects extends Map<string, Buffer> {
   }
 
   #countUpTo(text: string): number {
-    let [low, high] = [0, this.#sorted.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#sorted[middle] as string) <= text) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#sorted, (key) => key <= text);
   }
 }
 
