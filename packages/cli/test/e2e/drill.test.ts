@@ -55,11 +55,13 @@ const address = async (): Promise<string> => leader(await settled())?.address ??
 const LONG_SECONDS = LEASE_TTL_SECONDS + 2;
 /** For faults that are noticed at once, or that have no end. */
 const SHORT_SECONDS = 2;
+/** Longer than a drill's own timeout, so that one that is stuck says why. A busy disk makes a drill six times slower. */
+const DRILLING = { timeoutMs: 600_000 };
 
 async function drill(holdSeconds: number, faults: readonly string[]): Promise<DrillReport> {
   const options = `--seed 11 --clients 3 --hold ${holdSeconds} --out ${work}/reports`;
   const line = `coracle drill kvstore --fault ${faults.join(",")} ${options} --json`;
-  return JSON.parse(await coracle.ok(line, { timeoutMs: 240_000 }));
+  return JSON.parse(await coracle.ok(line, DRILLING));
 }
 
 function expectKept(report: DrillReport, faults: readonly string[]): void {
@@ -128,7 +130,7 @@ describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
     const ask = async (command: string) => (await coracle.sh(`redis-cli -h ${host} -p 5555 ${command}`)).stdout.trim();
     const before = Number(await ask("DBSIZE"));
     const line = "coracle drill kvstore --fault restart --ops insert=1 --seed 3 --clients 4 --json";
-    const drilling = coracle.sh(`${line} --out ${work}/reports`, { timeoutMs: 120_000 });
+    const drilling = coracle.sh(`${line} --out ${work}/reports`, DRILLING);
     await poll(
       async () => Number(await ask("DBSIZE")),
       (count) => count > before + 20,
@@ -138,8 +140,8 @@ describe.runIf(program("kubectl"))("coracle drill kvstore", () => {
       () => ask("FLUSHDB"),
       (answer) => answer === "OK",
     );
-    const { code, stdout } = await drilling;
-    expect(code).toBe(1);
+    const { code, stdout, stderr } = await drilling;
+    expect(code, stderr).toBe(1);
     const report: DrillReport = JSON.parse(stdout);
     expect(report.lost.length).toBeGreaterThan(10);
     expect(report.isLinearizable).toBe(false);
