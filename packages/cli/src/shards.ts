@@ -41,6 +41,15 @@ export function shardsState(report: ShardsReport): string {
   return `${layout.shards}, balanced${hasSpare ? "; the pods of the others can be scaled away" : ""}`;
 }
 
+/** Only if every shard has spoken can slots be without an owner. */
+export const areSlotsLost = ({ problems }: Pick<ShardsReport, "problems">): boolean =>
+  problems.some((text) => text.startsWith("No shard has said that it owns")) &&
+  !problems.some((text) => text.includes("has no primary that can be reached"));
+
+/** The shards on another store's disks that keep lost slots from finding a new owner. */
+export const blockingShardsOf = (report: Pick<ShardsReport, "problems" | "shards">): number[] =>
+  report.shards.flatMap(({ shard, isForeign }) => (isForeign && (shard === 0 || areSlotsLost(report)) ? shard : []));
+
 /**
  * Gives the manifests the replicas or StatefulSets that the shards need. Otherwise applying them again would scale
  * shards away, or not upgrade them. The Lease tells the number, because it is still there after `coracle down`.

@@ -3,7 +3,8 @@ import { type BackupContext, waitFor } from "@coracle/backup";
 import type { ShardsReport } from "@coracle/kube/shards";
 import { backupStatusOf } from "../backups/status.ts";
 import { podsOf, type SystemDeployment } from "../deployment/deployment.ts";
-import { shardsOf } from "../shards.ts";
+import { CliError } from "../errors.ts";
+import { areSlotsLost, blockingShardsOf, shardsOf } from "../shards.ts";
 import { surveyOf } from "./survey.ts";
 import type { Member } from "./types.ts";
 
@@ -40,7 +41,7 @@ export function pendingService(
   return unavailable > 0 ? `a shard that serves the other ${unavailable} slots` : undefined;
 }
 
-/** Rejects with BackupError `timeout`. */
+/** Rejects with BackupError `timeout`, or with CliError once waiting can't help. */
 export async function untilStoreServes(
   { log, timeoutMs = SERVING_TIMEOUT_MS }: Pick<BackupContext, "log" | "timeoutMs">,
   deployment: SystemDeployment,
@@ -60,6 +61,9 @@ export async function untilStoreServes(
       shard,
       closedReason ?? (successor && `store ${successor.store} has its place`),
     );
+    const blocking = shards && areSlotsLost(shards) ? blockingShardsOf(shards) : [];
+    if (pending !== undefined && blocking.some((each) => shard === undefined || each === shard))
+      throw new CliError(`The disks of shard ${blocking.join(", ")} are of another store, so it gets no slots.`);
     return pending === undefined;
   };
   await waitFor({ log, timeoutMs: Math.min(timeoutMs, SERVING_TIMEOUT_MS) }, () => pending ?? "", serves);

@@ -10,6 +10,7 @@ import type { LeftClaim, Member, Survey } from "../emergency/types.ts";
 import { CliError } from "../errors.ts";
 import type { SalvageCommands } from "../integrity/lost-majority.ts";
 import { stuckEntryIn } from "../member-consent.ts";
+import { areSlotsLost, blockingShardsOf } from "../shards.ts";
 import { type Commands, type DataLoss, OLD_PVCS_CAUTION, restoreCommand } from "./witness.ts";
 
 export interface Advice {
@@ -217,21 +218,10 @@ const foreignDisksOfLostShard: Rule = ({ survey, foreign }, { kubectl }) => {
   return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];
 };
 
-/** Only if every shard has spoken can slots be without an owner. */
-const areSlotsLost = ({ shards, dataLoss }: Findings): boolean =>
-  !dataLoss &&
-  shards?.problems.some((text) => text.startsWith("No shard has said that it owns")) === true &&
-  !shards.problems.some((text) => text.includes("has no primary that can be reached"));
-
-/** No slot finds a new owner while one of these runs. */
-const blockingShardsOf = (findings: Findings): number[] =>
-  findings.shards?.shards.flatMap(({ shard, isForeign }) =>
-    isForeign && (shard === 0 || areSlotsLost(findings)) ? shard : [],
-  ) ?? [];
-
 /** A loss was accepted on another store's disks. Once they are empty, `status` names the restore of that shard. */
 const blockingShards: Rule = (findings, { kubectl }) => {
-  const numbers = blockingShardsOf(findings);
+  const { shards, dataLoss } = findings;
+  const numbers = shards ? blockingShardsOf(shards).filter((shard) => shard === 0 || !dataLoss) : [];
   const members = findings.survey.members.filter((member) => numbers.includes(shardOf(member) ?? -1));
   if (members.length === 0) return [];
   const reason = `The disks of shard ${numbers.join(", ")} are of another store than the shards that serve, so it gets no slots. ${SNAPSHOT_FIRST}`;
@@ -276,8 +266,8 @@ export const foreignShards: Rule = (findings, { scale, kubectl }) => {
 };
 
 const lostSlots: Rule = (findings, commands) => {
-  const { survey, shards } = findings;
-  if (!shards || !areSlotsLost(findings) || blockingShardsOf(findings).length > 0) return [];
+  const { survey, shards, dataLoss } = findings;
+  if (!shards || dataLoss || !areSlotsLost(shards) || blockingShardsOf(shards).length > 0) return [];
   if (survey.isStandby) {
     const reason =
       "A shard of this standby has lost its disks. The standby can be promoted, but not resharded. " +
