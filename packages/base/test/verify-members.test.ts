@@ -44,6 +44,13 @@ it.each([
   expect(`${verdict}: ${members.map(({ state }) => state).join(" ")}`).toBe(expected);
 });
 
+it("verifyMembers does not wait for a member that is scaled away", async () => {
+  const targets = [good("a"), good("b"), { ...silent, isRemoved: async () => true }];
+  const { verdict, members } = await verifyMembers(targets, { pollMs: 1, timeoutMs: Infinity });
+  expect(verdict).toBe("inconclusive");
+  expect(members.at(-1)).toMatchObject({ state: "unchecked", detail: "it was removed meanwhile" });
+});
+
 it("verifyMembers shows the share and the rate of a long check", async () => {
   let progress = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => progress * 40_000);

@@ -7,14 +7,15 @@ const outcome = { beforeBytes: 2 ** 30, afterBytes: 2 ** 28, durationMs: 1500 };
 const copying = { id: "a", progress: { phase: "copying", rows: 1, totalRows: 4 } };
 
 /** The last answer repeats. */
-async function follow(answers: object[], timeoutMs = 60_000) {
+async function follow(answers: object[], timeoutMs = 60_000, isRemoved = false) {
   const lines: string[] = [];
   const ask = async () => {
     const answer = answers.length > 1 ? answers.shift() : answers[0];
     if (answer instanceof Error) throw answer;
     return answer as never;
   };
-  return { ...(await compactMember({ ask }, { timeoutMs, pollMs: 0, onProgress: (line) => lines.push(line) })), lines };
+  const options = { timeoutMs, pollMs: 0, onProgress: (line) => lines.push(line), isRemoved: async () => isRemoved };
+  return { ...(await compactMember({ ask }, options)), lines };
 }
 
 it("follows a member to the end, also past a lost answer", async () => {
@@ -30,6 +31,13 @@ it.each([
   ["makes no progress", [copying], 0, "No progress for 0 s: 25 % copied."],
 ])("reports a failure for a member that %s", async (_, answers, timeoutMs, failure) => {
   expect(await follow(answers, timeoutMs)).toMatchObject({ failure: expect.stringContaining(failure) });
+});
+
+it.each([
+  ["before its turn", [new Error("reset")]],
+  ["while it compacts", [copying, new Error("reset")]],
+])("does not wait for a member that is scaled away %s", async (_, answers) => {
+  expect(await follow(answers, Infinity, true)).toEqual({ failure: "Its pod was removed meanwhile.", lines: [] });
 });
 
 it("names the members that were not compacted", () => {

@@ -4,11 +4,13 @@ import { reasonOf } from "../errors.ts";
 import { assess, findingIn, findingOf, type Observation, type Verification } from "./assess.ts";
 import type { IntegrityReport } from "./report.ts";
 
-/** A member that runs `monitorIntegrity` of `@coracle/pod`. Both calls must end by themselves. */
+/** A member that runs `monitorIntegrity` of `@coracle/pod`. All calls must end by themselves. */
 export interface VerifyTarget {
   readonly name: string;
   report(): Promise<IntegrityReport>;
   requestCheck(): Promise<{ readonly run: string; readonly check: number }>;
+  /** Whether a member that does not answer is gone for good, as after a scale-in. Must not reject. */
+  isRemoved?(): Promise<boolean>;
 }
 
 export interface VerifyOptions {
@@ -107,7 +109,9 @@ class MemberCheck implements Observation {
       if (this.finding) this.hasEnded = true;
       else if (!this.hasEnded) await this.#advance(this.report);
     } catch (error) {
-      if (!this.hasEnded) this.pending = `no answer (${reasonOf(error)})`;
+      if (this.hasEnded) return;
+      if (await this.#target.isRemoved?.()) this.#end("it was removed meanwhile");
+      else this.pending = `no answer (${reasonOf(error)})`;
     }
   }
 

@@ -1,11 +1,12 @@
 /** `coracle compact`: returns the free space in the members' data files to their disks. */
 import { formatBytes, messageOf } from "@coracle/base";
 import type { CompactionOutcome } from "@coracle/base/integrity";
-import { nameOf } from "@coracle/kube";
+import { type KubeClient, nameOf } from "@coracle/kube";
 import { compactMember } from "../connection/compaction.ts";
 import { connect, type OfficialConfig, officialConfig } from "../connection/connect.ts";
 import { type DataPod, dataPodsOf } from "../connection/data-pods.ts";
 import { openMemberPort } from "../connection/member-port.ts";
+import { isPodRemoved } from "../connection/removed-pods.ts";
 import { podsOf } from "../deployment/deployment.ts";
 import { findDeployment } from "../deployment/find-deployment.ts";
 import { findSystem } from "../deployment/systems.ts";
@@ -30,16 +31,17 @@ export async function compact(call: CommandContext, [name = ""]: readonly string
   const config = await officialConfig(call);
   const members: MemberOutcome[] = [];
   // One at a time, since members may share a disk, or its bandwidth.
-  for (const pod of pods) members.push({ name: nameOf(pod.pod), ...(await compactPod(config, pod, timeoutMs)) });
+  for (const pod of pods) members.push({ name: nameOf(pod.pod), ...(await compactPod(kube, config, pod, timeoutMs)) });
   call.output.result({ system: name, members }, () => compactionText(members));
   if (members.some((member) => "failure" in member)) process.exitCode = 1;
 }
 
-const compactPod = (config: OfficialConfig, pod: DataPod, timeoutMs: number): Promise<CompactionOutcome> =>
-  runStep(`Compact ${nameOf(pod.pod)}`, async (report) => {
+const compactPod = (kube: KubeClient, config: OfficialConfig, pod: DataPod, timeoutMs: number) =>
+  runStep(`Compact ${nameOf(pod.pod)}`, async (report): Promise<CompactionOutcome> => {
     const port = await openMemberPort(config, pod, "compaction").catch(messageOf);
     if (typeof port === "string") return { failure: `It could not be reached: ${port}` };
-    return compactMember(port, { timeoutMs, onProgress: throttled(report) }).finally(port.close);
+    const isRemoved = () => isPodRemoved(kube, nameOf(pod.pod), pod.pod.metadata?.namespace ?? "");
+    return compactMember(port, { timeoutMs, onProgress: throttled(report), isRemoved }).finally(port.close);
   });
 
 export function compactionText(members: readonly MemberOutcome[]): string {

@@ -10,6 +10,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { scratchFolder } from "../backups/scratch.ts";
 import { connect } from "../connection/connect.ts";
 import { dataPodsOf } from "../connection/data-pods.ts";
+import { isPodRemoved } from "../connection/removed-pods.ts";
 import { backupContextOf, backupModuleOf, withLog } from "../deployment/backup-context.ts";
 import { podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { findDeployment } from "../deployment/find-deployment.ts";
@@ -124,8 +125,13 @@ async function replace(
   { deployment, pod, claims }: Disk,
 ): Promise<void> {
   const { kube, namespace } = context;
+  const unlessRemoved = (condition: () => boolean | Promise<boolean>) => async () => {
+    if (await condition()) return true;
+    if (!(await isPodRemoved(kube, nameOf(pod), namespace))) return false;
+    throw new CliError(`${nameOf(pod)} was removed meanwhile. If you scale up again, it starts on an empty disk.`);
+  };
   const wait = (what: string, condition: () => boolean | Promise<boolean>) =>
-    waitFor(context, what, async () => condition());
+    waitFor(context, what, unlessRemoved(condition));
   const { renewed } = await deleteClaims({ kube, namespace, waitFor: wait }, pod, (claim) => claims.includes(claim));
   await kube.delete(resources.pods, nameOf(pod), { namespace }).catch(ifFound);
   await renewed();
@@ -151,7 +157,7 @@ async function replace(
   await waitFor(
     context,
     () => `${nameOf(pod)} to catch up${copy.suffix}`,
-    hasCaughtUp,
+    unlessRemoved(hasCaughtUp),
     async () => measureCatchUp(kube, nameOf(pod), dataPodsOf(deployment.system.integrity, await podsOf(deployment))),
   );
 }

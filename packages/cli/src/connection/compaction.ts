@@ -14,17 +14,20 @@ interface FollowOptions {
   readonly timeoutMs: number;
   readonly pollMs?: number;
   readonly onProgress: (line: string) => void;
+  /** Asked when the member does not answer. */
+  isRemoved(): Promise<boolean>;
 }
 
 const RESTARTED = "It has restarted meanwhile. No data is lost; run the command again.";
+const REMOVED = "Its pod was removed meanwhile.";
 
 /** Joins a compaction that is under way. Never rejects. */
 export async function compactMember(
   { ask }: Pick<MemberPort, "ask">,
-  { timeoutMs, pollMs = 250, onProgress }: FollowOptions,
+  { timeoutMs, pollMs = 250, onProgress, isRemoved }: FollowOptions,
 ): Promise<CompactionOutcome> {
   const begun = await ask<CompactionReport>("POST", COMPACTION_PATH).catch(messageOf);
-  if (typeof begun === "string") return { failure: `It could not be asked: ${begun}.` };
+  if (typeof begun === "string") return { failure: (await isRemoved()) ? REMOVED : `It could not be asked: ${begun}.` };
   let last = { position: "", movedAt: performance.now() };
   for (;;) {
     await delay(pollMs);
@@ -34,7 +37,7 @@ export async function compactMember(
       if (report.outcome) return report.outcome;
       const position = positionOf(report.progress);
       if (position !== last.position) last = { position, movedAt: performance.now() };
-    }
+    } else if (await isRemoved()) return { failure: REMOVED };
     const line = typeof report === "string" ? `no answer (${report})` : progressText(report.progress);
     if (performance.now() - last.movedAt > timeoutMs)
       return { failure: `No progress for ${timeoutMs / 1000} s: ${line}. Run the command again to follow it further.` };

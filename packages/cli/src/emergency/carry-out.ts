@@ -1,6 +1,8 @@
 /** Gives the consent of a plan, and waits for the members to act on it. */
 import { type BackupContext, waitFor } from "@coracle/backup";
+import { withRemedies } from "@coracle/base";
 import { ifFound, type KubeObject, type Resource, resources } from "@coracle/kube";
+import { isPodRemoved } from "../connection/removed-pods.ts";
 import type { SystemDeployment } from "../deployment/deployment.ts";
 import { CliError } from "../errors.ts";
 import { ignoring } from "../objects/objects.ts";
@@ -54,6 +56,9 @@ export async function untilServing(
     if (refuser) throw new CliError(`${refuser.name}: ${refuser.problem}.`);
     pending = names.filter((name) => !members.some((each) => each.name === name && serves(each)));
     if (pending.length === 0) return true;
+    for (const name of pending.filter((each) => !namesOf(members).includes(each)))
+      if (await isPodRemoved(context.kube, name, context.namespace))
+        throw withRemedies(new CliError(`${name} was removed meanwhile.`), { action: "follow-status" });
     const doAllGroupsServe = steps.every((step) => step.members.some((name) => !pending.includes(name)));
     const unusable = doAllGroupsServe
       ? namesOf([...(await foreignMembersOf(deployment, survey, answers)), ...members.filter(ownCodeOf)])

@@ -7,10 +7,11 @@ import {
   type VerifyTarget,
   verifyMembers,
 } from "@coracle/base/integrity";
-import { nameOf } from "@coracle/kube";
+import { type KubeClient, nameOf } from "@coracle/kube";
 import { type OfficialConfig, officialConfig } from "../connection/connect.ts";
 import { type DataPod, dataPodsOf } from "../connection/data-pods.ts";
 import { openMemberPort } from "../connection/member-port.ts";
+import { isPodRemoved } from "../connection/removed-pods.ts";
 import { podsOf, type SystemDeployment } from "../deployment/deployment.ts";
 import type { ClusterRef } from "../hints.ts";
 import { type SalvageCommands, salvageCommands } from "./lost-majority.ts";
@@ -28,7 +29,7 @@ export async function verifyDeployment(
 ): Promise<DeploymentVerification> {
   const config = await officialConfig(clusterRef);
   const pods = dataPodsOf(deployment.system.integrity, await podsOf(deployment));
-  const targets = await Promise.all(pods.map((pod) => openTarget(config, pod)));
+  const targets = await Promise.all(pods.map((pod) => openTarget(deployment.kube, config, pod)));
   try {
     const result = await verifyMembers(targets, options);
     const salvage = result.lostMajority && salvageCommands(pods, clusterRef);
@@ -38,12 +39,17 @@ export async function verifyDeployment(
   }
 }
 
-async function openTarget(config: OfficialConfig, pod: DataPod): Promise<VerifyTarget & { close(): void }> {
+async function openTarget(
+  kube: KubeClient,
+  config: OfficialConfig,
+  pod: DataPod,
+): Promise<VerifyTarget & { close(): void }> {
   const { ask, close } = await openMemberPort(config, pod, "scrubber");
   return {
     name: nameOf(pod.pod),
     report: () => ask("GET", INTEGRITY_PATH),
     requestCheck: () => ask("POST", VERIFY_PATH),
+    isRemoved: () => isPodRemoved(kube, nameOf(pod.pod), pod.pod.metadata?.namespace ?? ""),
     close,
   };
 }
