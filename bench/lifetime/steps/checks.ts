@@ -42,7 +42,8 @@ function verify(life: Life): Promise<Attempt> {
   const onAttempt = ({ stdout, output }: Attempt): void => {
     const { verdict, members = [] } = JSON.parse(stdout || "{}") as Partial<Verification>;
     const found = Math.max(Number(verdict === "damaged"), ...members.map(({ repairs = 0 }) => repairs));
-    if (found > life.damages) life.report("differ", `${life.damages} steps have damaged a disk, but:\n${output}`);
+    const { count } = life.damages;
+    if (found > count) life.report("differ", `${count} steps have damaged a disk, but:\n${output}`);
   };
   return operate(life, ["verify", life.site.system], { onAttempt });
 }

@@ -75,7 +75,7 @@ async function strike(life: Life, command: Command, mishap: Mishap, verb = ""): 
   if (!command.isRunning()) return;
   life.site.record("mishap", typeof mishap === "string" ? mishap : "weather");
   life.mishaps.push(mishap);
-  if (INSTALLERS.includes(verb) && (typeof mishap === "function" || mishap === "leader")) life.damages++;
+  if (INSTALLERS.includes(verb) && (typeof mishap === "function" || mishap === "leader")) life.damages.count++;
   if (typeof mishap === "function") await mishap(life);
   else if (mishap === "leader") await killLeader(life);
   else if (mishap === "agent") await killAgent(life);

@@ -83,7 +83,7 @@ export async function takeSnapshot(life: Life, isCold: boolean): Promise<void> {
 /** The member crashes, and comes back with the snapshot's disk, or an empty one. */
 export async function revertOne(life: Life, ordinal: number, snapshot?: Snapshot): Promise<void> {
   const { site } = life;
-  if (snapshot) life.damages++;
+  if (snapshot) life.damages.count++;
   const member = site.members[ordinal] as Member;
   const disk = (await disksOf(site)).find((each) => each.ordinal === ordinal) as Disk;
   await withFault(site, "pause", [member], () => revert(disk, snapshot).then(() => site.deletePod(member, 1)));
@@ -158,7 +158,7 @@ export async function revertAll(
 /** `verify` has the member read the damage. It fails then, unless the repair is over by that time. */
 export function flipBit(life: Life, ordinal: number, seed: number): Promise<void> {
   const { site } = life;
-  life.damages++;
+  life.damages.count++;
   const verify = () => attempt(life, ["verify", site.system, "--timeout", "20"]);
   return withFault(site, "bit-flip", [site.members[ordinal] as Member], verify, { seed });
 }

@@ -77,8 +77,8 @@ export interface Life {
   isRehearsing?: boolean;
   /** From an accepted loss until the agent has looked whether a standby has replaced the store on those disks. */
   isOnAcceptedDisks?: boolean;
-  /** How many steps have left one member with a disk that it may have to repair. */
-  damages: number;
+  /** How many steps have left one member with a disk that it may have to repair, at either site. */
+  readonly damages: { count: number };
   isAgentAway: boolean;
   hasGuard: boolean;
   /** Until the store is whole again. */

@@ -119,7 +119,7 @@ async function begin(store: Store, options: PlayOptions, random: Random, outcome
     archived: [],
     advised: outcome.advised,
     mishaps: outcome.mishaps,
-    damages: 0,
+    damages: { count: 0 },
     isAgentAway: false,
     hasGuard: false,
     report(kind, text) {
