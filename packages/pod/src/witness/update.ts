@@ -41,10 +41,11 @@ const holdsMore = ({ holds = [] }: DiskState, record: WitnessRecord): boolean =>
 /** After an upgrade, the record names no history yet. */
 const namesMore = (disk: DiskState, record: WitnessRecord): boolean => disk.log !== undefined && !logIn(record);
 
-/** What must not wait for the interval: a consent, the first data, a new wallet, a new history, a step back. */
+/** What must not wait for the interval: a consent, the first data, a new wallet, a new history, a step back, a retry. */
 export function isDue(state: MemberState, disk: DiskState | undefined, nowMs: number): boolean {
   const { phase, observed, synced } = state;
   if (phase === "closed" || nowMs - state.attemptedAtMs >= INTERVAL_MS) return true;
+  if (state.problem !== undefined && !state.isAbsent) return true;
   if (disk?.isConfirmed === false) return waitsForAllVoters(state, disk, nowMs);
   if (!disk || !observed || phase !== "open" || state.problem !== undefined) return false;
   const isFirstData = disk.position > 0 && !disk.mayBeFork && !observed.record?.position;

@@ -441,3 +441,26 @@ test("the record follows the reorg of a node that serves", async () => {
   expect((await cluster.start(branch("best", 71), { mayGoBack: true })).serves()).toBe(true);
   expect((await cluster.start(branch("stale", 72), { mayGoBack: true })).serves()).toBe(false);
 });
+
+test("first data that an outage of the API server has kept from the record is recorded within a second of its end", async () => {
+  const cluster = new Cluster();
+  const member = await cluster.start(EMPTY);
+  [cluster.failure, member.disk] = ["server", at(5)];
+  await cluster.pass(3, member);
+  cluster.failure = undefined;
+  await cluster.pass(1, member);
+  expect(cluster.record.position).toBe(5);
+  expect((await cluster.start(at(70, { store: "b" }))).serves()).toBe(false);
+});
+
+test("a member that stops soon after an outage of the API server records its last position", async () => {
+  const cluster = new Cluster();
+  const member = await cluster.start(at(70));
+  cluster.failure = "server";
+  await cluster.pass(11, member);
+  cluster.failure = undefined;
+  await cluster.pass(1, member);
+  member.disk = at(90);
+  await member.keeper.finish();
+  expect(cluster.record.position).toBe(90);
+});
