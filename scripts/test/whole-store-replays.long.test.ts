@@ -35,6 +35,7 @@ it.each([
   ["kvstore", "members:2 reinstall:0 snapshot:cold members:4 swap-all:accept,0"],
   ["kvstore", "members:4 snapshot empty-all:restore reshard:2 old-shard:restore,0,1 old-shard:accept,0,1"],
   ["kvstore", "reshard:2 reshard:1 snapshot reshard:2 old-shard:restore,0,0"],
+  ["kvstore", "reshard:2 snapshot disaster old-all:accept,0"],
   ["kvstore", "members:4 compact+members:2"],
   ["kvstore", "reshard:2 copy-one:2,0 reshard:1 move"],
   ["kvstore", "empty-standby:3 reinstall:0,written standby move"],

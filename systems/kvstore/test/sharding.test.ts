@@ -81,6 +81,20 @@ describe("a pod starts", () => {
     expect(placed({ dataId: "own", isMembershipDamaged: true, lease: undefined })).toEqual(waits("shard.json"));
   });
 
+  it("not on the disk of another store whose shards have another size", () => {
+    const membership = { shard: 1, membersPerShard: 2, shards: 2 };
+    const pod = { membership, ordinal: 2, dataId: "own" };
+    expect(placed({ ...pod, shardDataId: "other" })).toEqual({
+      kind: "wait",
+      reason: expect.stringMatching(/with 2 members per shard, but .* says 3 members/),
+      code: "other-layout",
+      shard: 0,
+    });
+    // A new shard 0 may have begun with a wrong setting.
+    for (const shardDataId of ["own", undefined])
+      expect(placed({ ...pod, shardDataId })).toMatchObject({ kind: "start", shard: 1 });
+  });
+
   it("in sharded mode at once if its shard 0 is new, since that may replace a lost one", () => {
     const inputs = { ordinal: 0, settings: { shards: 2 } };
     const none = { layout: undefined, data: undefined };

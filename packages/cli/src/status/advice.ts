@@ -168,6 +168,7 @@ const SNAPSHOT_FIRST = "If you need that data, take a snapshot of the volume fir
 const DISK_FAULTS: Readonly<Record<DiskCode, string>> = {
   "other-store": "has the data of another store",
   "other-member": "has a copy of another member's disk",
+  "other-layout": "has the data of a store with another layout of shards",
   "other-history": "has writes of another history than the one that serves",
   ahead: "has writes that the primary has lost",
 };
@@ -212,7 +213,8 @@ const foreignDisksOfLostShard: Rule = ({ survey, foreign }, { kubectl }) => {
   // Not those of another shard, which may only be mounted in the wrong pods.
   const isOfOtherStore = ({ witness, problemCode }: Member) =>
     isOutsideShard(witness) && problemCode !== "other-member";
-  const members = foreign.filter((each) => isOfOtherStore(each) && isInLostShard(each));
+  const ofOtherLayout = survey.members.filter((each) => ownCodeOf(each) === "other-layout");
+  const members = [...foreign.filter(isOfOtherStore), ...ofOtherLayout].filter(isInLostShard);
   if (members.length === 0) return [];
   const reason = `The disks of ${namesOf(members).join(", ")} are of another store, so their shard can't be recovered on them. ${SNAPSHOT_FIRST}`;
   return [{ problem: "unusable-disk", action: "delete-pvcs", reason, commands: deletionOf(members, kubectl) }];

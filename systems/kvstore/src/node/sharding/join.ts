@@ -75,8 +75,8 @@ async function placementOf(
   const stored = await readMembership(settings.dataDir);
   const membership = stored === "damaged" ? undefined : stored;
   const layout = observed.lease?.layout;
-  const shard = layout && shardOf({ ordinal, namedShard }, layout);
-  const ownLease = shard !== undefined && !membership ? await readLease(leaseOfShard(shard)) : undefined;
+  const shard = layout && (membership?.shard ?? shardOf({ ordinal, namedShard }, layout));
+  const ownLease = shard === undefined ? undefined : await readLease(leaseOfShard(shard));
   return placeMember({
     set,
     ordinal,

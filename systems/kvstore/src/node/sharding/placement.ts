@@ -32,7 +32,7 @@ export interface PlacementInputs extends PodName {
   readonly dataId: string | undefined;
   /** Whether the disk has a record of its membership that can't be read. */
   readonly isMembershipDamaged?: boolean;
-  /** The id of the data in the Lease of the shard that the layout gives this pod. */
+  /** The id of the data in the Lease of the disk's shard, or else of the one that the layout gives this pod. */
   readonly shardDataId?: string | undefined;
   /** Undefined if the Lease could not be read. */
   readonly lease: FirstLease | undefined;
@@ -54,7 +54,7 @@ const inFirstShard = (layout: Layout | undefined): Placement => ({ kind: "start"
 
 export function placeMember(inputs: PlacementInputs): Placement {
   const { membership, lease } = inputs;
-  if (membership) return placeByMembership(inputs, membership, lease?.layout);
+  if (membership) return placeByMembership(inputs, membership);
   if (!lease?.layout && inputs.isMembershipDamaged)
     return wait("shard.json is damaged, and the Lease of shard 0 does not give the layout yet");
   if (!lease?.layout) return withoutLayout(inputs);
@@ -65,7 +65,19 @@ export function placeMember(inputs: PlacementInputs): Placement {
   return placement.kind === "wait" ? { ...placement, shard } : placement;
 }
 
-function placeByMembership(pod: PodName, { shard, ...layout }: Membership, current: Layout | undefined): Placement {
+/** What never changes within a store. */
+const formOf = ({ membersPerShard, statefulSetPerShard }: Layout): string =>
+  `${membersPerShard} members per shard${statefulSetPerShard ? ", each shard in its own StatefulSet" : ""}`;
+
+function placeByMembership(pod: PlacementInputs, { shard, ...layout }: Membership): Placement {
+  const current = pod.lease?.layout;
+  const isOtherStore = pod.shardDataId !== undefined && pod.shardDataId !== pod.dataId;
+  // It would take other pods for its peers than they do, and wait for them for ever.
+  if (current && isOtherStore && formOf(current) !== formOf(layout)) {
+    const reason = `this disk is of a store with ${formOf(layout)}, but the Lease of shard 0 says ${formOf(current)}`;
+    const wanted = shardOf(pod, current);
+    return wanted === undefined ? wait(reason) : { kind: "wait", reason, code: "other-layout", shard: wanted };
+  }
   const own = shardOf(pod, layout);
   if (own === shard) return { kind: "start", shard, layout: { ...layout, shards: (current ?? layout).shards } };
   const reason = `this disk belongs to shard ${shard}, and this pod does not: mount its own claim`;
