@@ -1,6 +1,5 @@
 /** Gives the consent of a plan, and waits for the members to act on it. */
 import { type BackupContext, waitFor } from "@coracle/backup";
-import { withRemedies } from "@coracle/base";
 import { ifFound, type KubeObject, type Resource, resources } from "@coracle/kube";
 import { isPodRemoved } from "../connection/removed-pods.ts";
 import type { SystemDeployment } from "../deployment/deployment.ts";
@@ -58,7 +57,7 @@ export async function untilServing(
     if (pending.length === 0) return true;
     for (const name of pending.filter((each) => !namesOf(members).includes(each)))
       if (await isPodRemoved(context.kube, name, context.namespace))
-        throw withRemedies(new CliError(`${name} was removed meanwhile.`), { action: "follow-status" });
+        throw new CliError(`${name} was removed meanwhile.`);
     const doAllGroupsServe = steps.every((step) => step.members.some((name) => !pending.includes(name)));
     const unusable = doAllGroupsServe
       ? namesOf([...(await foreignMembersOf(deployment, survey, answers)), ...members.filter(ownCodeOf)])
