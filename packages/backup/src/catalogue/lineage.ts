@@ -57,12 +57,16 @@ export function replacementsAt(catalogues: readonly Catalogue[], own: Catalogue,
   const spans = (each: Catalogue) => beganAtMs(each) <= timeMs && timeMs <= lastSeenMs(each);
   const ranHereBefore = (other: Catalogue) =>
     isSamePlace(placeOf(other), placeOf(own)) && claimedAtMs(other) < claimedAtMs(own);
-  const hasReplaced = (other: Catalogue) => ranHereBefore(other) || hadTakenOver(catalogues, other, own, timeMs);
+  const successors = successorsAt(catalogues, own, timeMs);
+  const hasReplaced = (other: Catalogue) => ranHereBefore(other) || (other !== own && successors.has(other));
   return spans(own) ? catalogues.filter((other) => other.hasData && spans(other) && hasReplaced(other)) : [];
 }
 
-/** Whether `other` descends from a standby that had taken over from `own`'s place, and `own` had not begun anew since. */
-function hadTakenOver(catalogues: readonly Catalogue[], other: Catalogue, own: Catalogue, timeMs: number): boolean {
+/**
+ * The standbys that had taken over from `own`'s place, unless `own` had begun anew since, and what has followed them.
+ * A store follows by descent, or by running in the same place: after empty or old disks, it need not descend.
+ */
+function successorsAt(catalogues: readonly Catalogue[], own: Catalogue, timeMs: number): Set<Catalogue> {
   const sinceMs = Math.max(firstSeenMs(own), ...own.parents.map(({ atMs }) => atMs).filter((atMs) => atMs <= timeMs));
   const ranHere = catalogues.filter((each) => isSamePlace(placeOf(each), placeOf(own))).map(({ store }) => store);
   const isTakeover = ({ promotion, store = "", atMs, untilMs }: Parent): boolean =>
@@ -71,7 +75,12 @@ function hadTakenOver(catalogues: readonly Catalogue[], other: Catalogue, own: C
     ranHere.includes(store) &&
     atMs > sinceMs &&
     untilMs < timeMs;
-  return other !== own && lineageOf(catalogues, other).some(({ catalogue }) => catalogue.parents.some(isTakeover));
+  const follows = (later: Catalogue, earlier: Catalogue): boolean =>
+    later.parents.some(({ store }) => store === earlier.store) ||
+    (isSamePlace(placeOf(later), placeOf(earlier)) && lastSeenMs(later) > firstSeenMs(earlier));
+  const successors = new Set(catalogues.filter(({ parents }) => parents.some(isTakeover)));
+  for (const earlier of successors) for (const later of catalogues) if (follows(later, earlier)) successors.add(later);
+  return successors;
 }
 
 /** Whether the store has archived data after this moment, and not only heartbeats. */

@@ -186,6 +186,15 @@ describe("a moment after a standby's promotion, while the former store still arc
     expect(await west.restore({ toTimeMs: after })).toBe("abxy");
   });
 
+  test("needs a choice after the promoted store has lost its disks, and begun anew", async () => {
+    const { world, east, west } = await promoted("failover");
+    west.agent.kill();
+    await world.run(MINUTE_MS);
+    const later = await install(world, newStore(world, "anew"), { location: AWAY }).write("z");
+    await world.run(MINUTE_MS);
+    await expect(east.restore({ toTimeMs: later })).rejects.toThrow(/several stores.*\n {2}--store anew /);
+  });
+
   test("needs none after a rehearsal", async () => {
     const { east, after } = await promoted("rehearsal");
     expect(await east.restore({ toTimeMs: after })).toBe("ab");
