@@ -47,7 +47,7 @@ export interface MemberState {
   readonly noted?: WitnessRecord | undefined;
   /** Why the last attempt to read or write failed. */
   readonly problem?: string | undefined;
-  /** Whether an attempt has found no token, no right or no object. */
+  /** Whether an attempt has found no token, no right or no object, and none has succeeded since. */
   readonly isAbsent?: boolean;
   readonly attemptedAtMs: number;
   /** The disk at the last attempt that succeeded. */

@@ -128,7 +128,7 @@ export class RecordKeeper {
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
       try {
         await this.#sync(isStopping);
-        return this.#set({ problem: undefined });
+        return this.#set({ problem: undefined, isAbsent: false });
       } catch (error) {
         if (!isKubeError(error, "conflict")) return this.#onFailure(error);
       }

@@ -453,6 +453,19 @@ test("first data that an outage of the API server has kept from the record is re
   expect((await cluster.start(at(70, { store: "b" }))).serves()).toBe(false);
 });
 
+test("a member that lacked the right to the ConfigMap at its start retries as quickly after a later outage", async () => {
+  const cluster = new Cluster();
+  cluster.failure = "forbidden";
+  const member = await cluster.start(EMPTY);
+  cluster.failure = undefined;
+  await cluster.pass(11, member);
+  [cluster.failure, member.disk] = ["server", at(5)];
+  await cluster.pass(3, member);
+  cluster.failure = undefined;
+  await cluster.pass(1, member);
+  expect(cluster.record.position).toBe(5);
+});
+
 test("a member that stops soon after an outage of the API server records its last position", async () => {
   const cluster = new Cluster();
   const member = await cluster.start(at(70));
