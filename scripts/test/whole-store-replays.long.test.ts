@@ -29,6 +29,7 @@ it.each([
   ["whitewater", "restore-closed"],
   ["whitewater", "snapshot old-all:accept,0 empty-most:1"],
   ["whitewater", "empty-all:restore standby"],
+  ["whitewater", "members:4 empty-most:0 snapshot:cold empty-most:0 members:5 swap-all:accept,0"],
   ["kvstore", "restore-closed"],
   ["kvstore", "reshard:2 snapshot reinstall:0 old-shard:accept,0,0"],
   ["kvstore", "reshard:2 snapshot reinstall:0 old-shard:accept,0,1"],

@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { remediesOf } from "@coracle/base";
 import { expect, test } from "vitest";
 import { findPodless } from "../src/deployment/podless-claims.ts";
 import { foreignMembersOf } from "../src/emergency/foreign-disks.ts";
@@ -105,6 +106,16 @@ test("a refusal tells a member that opens its data from a silent one, and from o
   expect(silenceRefusal(survey, steps, steps[0].silent).message).toContain(
     "m-1 still opens its data. The PVC data-m-3 has no pod. No answer from m-2.",
   );
+});
+
+test("a refusal advises waiting only while a silent member may yet answer", () => {
+  const survey = surveyOf([emptied, { hasAnswered: false }, { hasAnswered: false }]);
+  const steps = planLoss(survey);
+  const refused = (...foreign) => silenceRefusal(survey, steps, steps[0].silent, foreign);
+  const actionsOf = (error) => remediesOf(error).map(({ action }) => action);
+  expect(refused("m-1").message).toMatch(/m-1 does not start, since its disk is of another.* No answer from m-2\./);
+  expect(actionsOf(refused("m-1"))).toEqual(["retry", "add-flags"]);
+  expect(actionsOf(refused("m-1", "m-2"))).toEqual(["add-flags"]);
 });
 
 test("an entry is skipped beside a ready primary only if that is known not to have applied it", () => {

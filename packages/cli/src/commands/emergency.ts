@@ -16,10 +16,12 @@ import { claimNames, podlessLines } from "../deployment/podless-claims.ts";
 import { findSystem } from "../deployment/systems.ts";
 import { markingAbandoned } from "../emergency/abandoned-claims.ts";
 import { annotate, objectOf, restart, untilServing } from "../emergency/carry-out.ts";
+import { foreignAmong } from "../emergency/foreign-disks.ts";
+import { namesOf } from "../emergency/groups.ts";
 import { planLoss, planSkip, planWriteOff, refusal, silenceRefusal } from "../emergency/plan.ts";
 import { takeSafetyCopy } from "../emergency/safety-copy.ts";
 import { untilStoreServes } from "../emergency/serving.ts";
-import { settledSurvey, surveyOf } from "../emergency/survey.ts";
+import { answersOf, settledSurvey, surveyOf } from "../emergency/survey.ts";
 import type { Step, Survey } from "../emergency/types.ts";
 import { CliError, usageError } from "../errors.ts";
 import { targetFlags } from "../hints.ts";
@@ -154,7 +156,9 @@ async function check(call: CommandContext, deployment: SystemDeployment, emergen
   const silent = steps.flatMap((step) => step.silent).filter((name) => name !== member);
   if (silent.length === 0 || isAccepted(acceptanceIn(call.options), "--give-up-silent-members"))
     return { steps, shard, claims: survey.claims, isStandby: survey.isStandby };
-  throw silenceRefusal(survey, steps, silent);
+  const unanswered = survey.members.filter(({ name, hasAnswered }) => silent.includes(name) && !hasAnswered);
+  const foreign = await foreignAmong(deployment, unanswered, await answersOf(deployment));
+  throw silenceRefusal(survey, steps, silent, namesOf(foreign));
 }
 
 async function keep({ home }: CommandContext, context: BackupContext, steps: readonly Step[]): Promise<Kept> {

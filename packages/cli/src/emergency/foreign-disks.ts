@@ -41,7 +41,7 @@ function codeInLine(line: string): DiskCode | undefined {
 export async function foreignMembersOf(
   deployment: SystemDeployment,
   { members }: Survey,
-  { pods }: Pick<Answers, "pods">,
+  answers: Pick<Answers, "pods">,
 ): Promise<Member[]> {
   const ready = members.filter(({ isReady }) => isReady);
   // Without a store that runs, nothing says which one is the other.
@@ -49,6 +49,15 @@ export async function foreignMembersOf(
   // A voter may only be late in reading its witness.
   const voters = ready.flatMap(({ election }) => election?.voters ?? []).map(({ id }) => id);
   const suspects = members.filter(({ isReady, election }) => !isReady && !voters.includes(election?.id ?? ""));
+  return foreignAmong(deployment, suspects, answers);
+}
+
+/** Those that call their disks foreign. While no member is ready, theirs may be the disks that are wanted. */
+export async function foreignAmong(
+  deployment: SystemDeployment,
+  suspects: readonly Member[],
+  { pods }: Pick<Answers, "pods">,
+): Promise<Member[]> {
   const ifForeign = async (member: Member): Promise<Member[]> => {
     const pod = pods.find((each) => nameOf(each.pod) === member.name)?.pod;
     const logs = pod && (!member.witness || hasCrashed(pod)) ? await lastWordsOf(deployment, pod) : [];

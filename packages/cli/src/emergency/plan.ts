@@ -7,25 +7,36 @@ import type { Member, Step, Survey } from "./types.ts";
 
 export const refusal = (reason: string): CliError => new CliError(`Nothing was changed. ${reason}`);
 
-/** For members that may hold data which the others lack. It says of each why nothing is known of that. */
-export function silenceRefusal({ claims }: Survey, steps: readonly Step[], silent: readonly string[]): CliError {
+/**
+ * For members that may hold data which the others lack. It says of each why nothing is known of that. The `foreign`
+ * ones refuse to start on their disks, so waiting can't help.
+ */
+export function silenceRefusal(
+  { claims }: Survey,
+  steps: readonly Step[],
+  silent: readonly string[],
+  foreign: readonly string[] = [],
+): CliError {
   const opening = silent.filter((name) => steps.some((step) => step.opening?.includes(name)));
   const podless = claims.filter(({ pod }) => silent.includes(pod));
-  const others = silent.filter((name) => !opening.includes(name) && !podless.some(({ pod }) => pod === name));
+  const explained = [...opening, ...podless.map(({ pod }) => pod), ...foreign];
+  const others = silent.filter((name) => !explained.includes(name));
   const sentences = [
     ...opening.map((name) => `${name} still opens its data.`),
     ...podless.map(({ name }) => `The PVC ${name} has no pod.`),
+    ...foreign.map((name) => `${name} does not start, since its disk is of another store or member: see its log.`),
     ...(others.length > 0 ? [`No answer from ${others.join(", ")}.`] : []),
   ];
+  const doubt = `${sentences.join(" ")} ${silent.length > 1 ? "They" : "It"} may hold data that the others lack.`;
+  const flag = "--give-up-silent-members";
+  if (foreign.length === silent.length)
+    return withRemedies(
+      refusal(`${doubt} Take a snapshot if it matters. To give that up too, add ${flag}`),
+      addFlags(flag),
+    );
   const remedy = podless.length > 0 ? "Scale up as coracle status says" : "Wait";
-  const error = refusal(
-    `${sentences.join(" ")} ${silent.length > 1 ? "They" : "It"} may hold data that the others lack. ${remedy}, or to give that up too, add --give-up-silent-members`,
-  );
-  return withRemedies(
-    error,
-    { action: podless.length > 0 ? "follow-status" : "retry" },
-    addFlags("--give-up-silent-members"),
-  );
+  const error = refusal(`${doubt} ${remedy}, or to give that up too, add ${flag}`);
+  return withRemedies(error, { action: podless.length > 0 ? "follow-status" : "retry" }, addFlags(flag));
 }
 
 const inShard = (members: readonly Member[], shard: number | undefined): Member[] =>
