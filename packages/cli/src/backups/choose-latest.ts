@@ -59,7 +59,10 @@ export function chooseLatest(archive: ArchiveState, backups: readonly Candidate[
 export function lostStoreIn(stores: readonly StoreListing[]): StoreListing | undefined {
   const running = stores.find(({ isRunning }) => isRunning);
   if (!running) return undefined;
+  // One that can't be restored does not say when it ended. That was before the running one got its data.
+  const isPast = (store: StoreListing) => store !== running && store.restorableAtMs === null && running.hasData;
   const [last] = stores
+    .filter((store) => !isPast(store))
     .filter(({ hasData, location }) => hasData && isSamePlace(location ?? undefined, running.location ?? undefined))
     .sort((a, b) => (b.restorableAtMs ?? Infinity) - (a.restorableAtMs ?? Infinity));
   const isBlank = !running.hasData && !running.parents?.length;

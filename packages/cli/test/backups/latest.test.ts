@@ -54,6 +54,8 @@ it.each([
   ["the one that began empty after an accepted loss", [stored("a", 3), stored("b", 8, running)], "b"],
   ["the fork that went on from old disks", [stored("a", 3), stored("b", 8, fork)], "b"],
   ["the last one before the emptied disks", [stored("a", 3), stored("b", 8), stored("c", 9, blank)], "b"],
+  ["the running one, also after one that was never restorable", [stored("a", null), stored("b", 8, running)], "b"],
+  ["unknown if the running one is not restorable", [stored("a", 3), stored("b", null, running)], undefined],
   ["not a newer one elsewhere", [stored("a", 3, running), stored("b", 8, elsewhere)], "a"],
   ["unknown if all ran elsewhere", [stored("a", 3, elsewhere), stored("b", 8, blank)], undefined],
   ["unknown if a fork has no backup yet", [stored("a", 3), stored("b", null, { ...fork, hasData: false })], undefined],
