@@ -54,12 +54,16 @@ export async function attempt(life: Life, words: readonly string[], mishap?: Mis
     ...(words.includes("--namespace") ? [] : ["--namespace", cluster.namespace]),
   );
   const watchdog = setTimeout(() => command.interrupt("SIGKILL"), MAX_WAITS * cluster.timeoutMs);
+  life.running.add(command);
   const ended = command.done
     .then(
       () => true,
       () => false,
     )
-    .finally(() => clearTimeout(watchdog));
+    .finally(() => {
+      clearTimeout(watchdog);
+      life.running.delete(command);
+    });
   const [isOk] = await Promise.all([ended, mishap && strike(life, command, mishap, words[0])]);
   cluster.signal.throwIfAborted();
   const [stdout, output] = [command.stdout(), command.output()];
@@ -103,6 +107,7 @@ export async function operate(life: Life, given: readonly string[], intent: Inte
   const { signal, timeoutMs } = life.site.cluster;
   let words = [...given, "--json", ...(given[0] === SWITCHOVER ? [] : ["--timeout", String(timeoutMs / 1000)])];
   for (let failures = 0, { mishap } = intent; ; mishap = undefined) {
+    const earlier = [...life.running];
     const result = await attempt(life, words, mishap);
     intent.onAttempt?.(result);
     if (result.toMs - result.fromMs >= timeoutMs)
@@ -118,9 +123,10 @@ export async function operate(life: Life, given: readonly string[], intent: Inte
       life.report("advice", `coracle ${words.join(" ")} needs ${flags.join(" ")}:\n${result.output.slice(-800)}`);
     if (flags) words = [...words, ...flags];
     if (flags || mishap) continue;
-    if (++failures >= MAX_FAILURES)
+    // It may have to wait for a command that began before it, and is still at work.
+    if (!earlier.some((command) => life.running.has(command)) && ++failures >= MAX_FAILURES)
       throw new Fault("command", `coracle ${words.join(" ")}\n${result.output.slice(-800)}`);
-    await sleep(failures * RETRY_MS, undefined, { signal });
+    await sleep(Math.max(1, failures) * RETRY_MS, undefined, { signal });
   }
 }
 

@@ -1,5 +1,6 @@
 /** What the steps, the operator and the checks of one run share. */
 import type { Random } from "@coracle/sim";
+import type { Command } from "../cluster.ts";
 import type { Expectation, Ledger, Period, Rewind } from "./ledger.ts";
 import type { Site } from "./site.ts";
 import type { Store } from "./stores.ts";
@@ -66,7 +67,9 @@ export interface Life {
   readonly archived: { readonly store: string; readonly timeMs: number }[];
   /** The commands that `status` has advised. */
   readonly advised: string[];
-  /** Those that came before their command had ended. */
+  /** The commands that have not ended yet. */
+  readonly running: Set<Command>;
+  /** The mishaps that came before their command had ended. */
   readonly mishaps: Mishap[];
   /** Reports a fault after which the run goes on. */
   report(kind: FaultKind, text: string): void;

@@ -118,6 +118,7 @@ async function begin(store: Store, options: PlayOptions, random: Random, outcome
     backupFiles: [],
     archived: [],
     advised: outcome.advised,
+    running: new Set(),
     mishaps: outcome.mishaps,
     damages: { count: 0 },
     isAgentAway: false,
