@@ -1,7 +1,7 @@
 /** `coracle replace-disk`: gives a member empty volumes, after checking that the others have all that it has. */
 
 import { type BackupContext, type Loss, waitFor } from "@coracle/backup";
-import { acceptanceIn, isAccepted, needing } from "@coracle/base";
+import { acceptanceIn, addFlags, isAccepted, needing, withRemedies } from "@coracle/base";
 import { findLostQuorum } from "@coracle/base/integrity";
 import { writeErr } from "@coracle/base/terminal";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
@@ -99,7 +99,19 @@ async function check(
   const harm = "--delete-last-copy";
   if (isAccepted(acceptanceIn(options), harm) || losses.every(({ kind }) => kind === "keys" && isPartial))
     return losses;
-  throw needing(new CliError(`Nothing was changed. To accept this loss, add ${harm}`), harm);
+  const acceptance = `To accept this loss, add ${harm}`;
+  if (losses.some(({ kind }) => kind !== "data") || !(await hasPeers(deployment, pod)))
+    throw needing(new CliError(`Nothing was changed. ${acceptance}`), harm);
+  const text = `Nothing was changed. If another member is restarting or catching up, wait for it. ${acceptance}`;
+  throw withRemedies(new CliError(text), { action: "retry" }, addFlags(harm));
+}
+
+/** Also true while the only peer is between two pods. */
+async function hasPeers(deployment: SystemDeployment, pod: Pod): Promise<boolean> {
+  if (copiesOf(pod, await podsOf(deployment)).length > 0) return true;
+  const { namespace = "", ownerReferences: [owner] = [] } = pod.metadata ?? {};
+  const set = owner && (await deployment.kube.get(resources.statefulSets, owner.name, { namespace }).catch(ifFound));
+  return (set?.spec?.replicas ?? 1) > 1;
 }
 
 async function keep(
@@ -171,8 +183,11 @@ async function requireCopy(deployment: SystemDeployment, pod: Pod): Promise<void
 }
 
 const noSourceError = ({ system }: SystemDeployment, pod: Pod, why: string): CliError =>
-  new CliError(
-    `${nameOf(pod)} has a new disk, but ${why}. For the ways to recover, see: coracle status ${system.name}`,
+  withRemedies(
+    new CliError(
+      `${nameOf(pod)} has a new disk, but ${why}. For the ways to recover, see: coracle status ${system.name}`,
+    ),
+    { action: "follow-status" },
   );
 
 /** No peer brings back what only this member had. `check` lets that go only with --delete-last-copy, or after it was saved. */
