@@ -5,7 +5,7 @@ import { acceptanceIn, addFlags, isAccepted, needing, withRemedies } from "@cora
 import { findLostQuorum } from "@coracle/base/integrity";
 import { writeErr } from "@coracle/base/terminal";
 import { ifFound, isPodReady, nameOf, resources } from "@coracle/kube";
-import { claimsOfPod, copiesOf, deleteClaims } from "@coracle/kube/members";
+import { claimsOfPod, copiesOf, deleteClaims, hasReadyCopy } from "@coracle/kube/members";
 import type { Pod } from "kubernetes-types/core/v1.js";
 import { scratchFolder } from "../backups/scratch.ts";
 import { connect } from "../connection/connect.ts";
@@ -92,7 +92,7 @@ async function check(
   { deployment, pod, claims }: Disk,
 ): Promise<Loss[]> {
   const losses = [...(await findLosses(deployment, context, { kind: "delete", pods: [nameOf(pod)] }))];
-  if (losses.every(({ kind }) => kind === "keys") && !copiesOf(pod, await podsOf(deployment)).some(isPodReady))
+  if (losses.every(({ kind }) => kind === "keys") && !hasReadyCopy(pod, await podsOf(deployment)))
     losses.push({ kind: "data", text: `No other member with the data of ${nameOf(pod)} is ready.` });
   if (losses.length > 0) writeErr(`${lossesText(losses)}\n`);
   const isPartial = claims.length < claimsOfPod(pod).length;
