@@ -65,10 +65,14 @@ export async function claimStore(context: ClaimContext, sighting: Sighting, depa
   return loadCatalogue(context, context.system, store);
 }
 
-/** Like `claimStore`, but if an agent here has claimed a store, it is for that agent to say whether it goes on. */
+/**
+ * Like `claimStore`, but if an agent here has claimed a store, it is for that agent to fork. Members that continue an
+ * earlier store get that one, since their agent is about to return to it.
+ */
 export async function findOwnStore(context: ClaimContext, sighting: Sighting): Promise<Catalogue> {
-  const [last] = ownStores(await loadFamily(context, sighting), context.location);
-  return last ?? claimStore(context, sighting);
+  const own = ownStores(await loadFamily(context, sighting), context.location);
+  const continued = own.length > 1 ? await findContinued(context, sighting, own, undefined) : undefined;
+  return continued ?? own[0] ?? claimStore(context, sighting);
 }
 
 export async function recordOwner(context: ClaimContext, store: string, minMs = 0): Promise<void> {

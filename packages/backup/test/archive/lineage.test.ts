@@ -165,6 +165,26 @@ test("on old disks of an earlier store, the first choice is the store that ran h
   );
 });
 
+test("a restore onto the disks of an earlier store is recorded there, before the agent has returned to it", async () => {
+  const world = new World();
+  const first = install(world, world.store);
+  await first.write("ab");
+  const old = world.store.snapshot();
+  const timeMs = await first.write("cd");
+  const newest = world.store.snapshot();
+  first.agent.kill();
+  const fork = install(world, old.startOn(old, 2));
+  await fork.write("xyz");
+  expect(fork.name()).toContain("-fork-");
+  fork.agent.kill();
+  const returned = install(world, newest.startOn(newest, 3));
+  returned.agent.kill();
+  await returned.recordRestore("first", timeMs);
+  const { stores } = await listBackups("toy", { destination: world.destination });
+  const restored = stores.filter(({ parents }) => parents.some(({ reason }) => reason === "restore"));
+  expect(restored.map(({ store }) => store)).toEqual(["first"]);
+});
+
 describe("a moment after a standby's promotion, while the former store still archives", () => {
   async function promoted(promotion: string) {
     const world = new World();
