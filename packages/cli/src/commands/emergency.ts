@@ -9,8 +9,9 @@ import { askAgent, findAgent } from "../backups/agent.ts";
 import { checkNotReplaced, NOT_CHECKED } from "../backups/claims.ts";
 import { scratchFolder } from "../backups/scratch.ts";
 import { connect } from "../connection/connect.ts";
+import { dataPodsOf } from "../connection/data-pods.ts";
 import { backupContextOf, backupModuleOf, withLog } from "../deployment/backup-context.ts";
-import { namespaceOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
+import { namespaceOf, podsOf, refOf, type SystemDeployment } from "../deployment/deployment.ts";
 import { findDeployment } from "../deployment/find-deployment.ts";
 import { claimNames, podlessLines } from "../deployment/podless-claims.ts";
 import { findSystem } from "../deployment/systems.ts";
@@ -21,7 +22,7 @@ import { namesOf } from "../emergency/groups.ts";
 import { planLoss, planSkip, planWriteOff, refusal, silenceRefusal } from "../emergency/plan.ts";
 import { takeSafetyCopy } from "../emergency/safety-copy.ts";
 import { untilStoreServes } from "../emergency/serving.ts";
-import { answersOf, settledSurvey, surveyOf } from "../emergency/survey.ts";
+import { settledSurvey, surveyOf } from "../emergency/survey.ts";
 import type { Step, Survey } from "../emergency/types.ts";
 import { CliError, usageError } from "../errors.ts";
 import { targetFlags } from "../hints.ts";
@@ -157,7 +158,8 @@ async function check(call: CommandContext, deployment: SystemDeployment, emergen
   if (silent.length === 0 || isAccepted(acceptanceIn(call.options), "--give-up-silent-members"))
     return { steps, shard, claims: survey.claims, isStandby: survey.isStandby };
   const unanswered = survey.members.filter(({ name, hasAnswered }) => silent.includes(name) && !hasAnswered);
-  const foreign = await foreignAmong(deployment, unanswered, await answersOf(deployment));
+  const pods = dataPodsOf(deployment.system.integrity, await podsOf(deployment));
+  const foreign = await foreignAmong(deployment, unanswered, { pods });
   throw silenceRefusal(survey, steps, silent, namesOf(foreign));
 }
 
