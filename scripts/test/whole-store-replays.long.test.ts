@@ -34,6 +34,7 @@ it.each([
   ["kvstore", "reshard:2 snapshot reinstall:0 old-shard:accept,0,0"],
   ["kvstore", "reshard:2 snapshot reinstall:0 old-shard:accept,0,1"],
   ["kvstore", "members:2 reinstall:0 snapshot:cold members:4 swap-all:accept,0"],
+  ["kvstore", "members:2 empty-all:accept snapshot reshard:2 old-all:accept,0"],
   ["kvstore", "members:4 snapshot empty-all:restore reshard:2 old-shard:restore,0,1 old-shard:accept,0,1"],
   ["kvstore", "reshard:2 reshard:1 snapshot reshard:2 old-shard:restore,0,0"],
   ["kvstore", "reshard:2 snapshot disaster old-all:accept,0"],

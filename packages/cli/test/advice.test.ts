@@ -268,6 +268,10 @@ test("a member that can't start on its disk is not waited for, and a restore nee
   expect(planLoss(survey).map(({ silent }) => silent)).toEqual([[], []]);
   const reports = survey.members.map(({ name, witness }) => ({ ...witness, member: name }));
   expect(dataLossOf(reports, false, commands).restore).toBe("restore --delete-old-pvcs");
+  // Its peer would ask it for ever whether it holds data.
+  expect(planLoss(survey).map(({ annotations }) => annotations[WITHOUT])).toEqual([null, "m-1"]);
+  expect(planLoss(survey)[1].findings).toContain("m-1: has other data");
+  expect(dataLossOf(reports, false, commands).accept).toMatch(/lease l-1 [^&]*in-sync-without=m-1 /);
   expect(dataLossOf(reports.toSpliced(1, 1), false, commands).restore).toBe("restore");
 });
 

@@ -1,4 +1,5 @@
 /** Finds the members that share a Lease, and what the Lease says about them. Pure. */
+import { isOutsideShard } from "@coracle/base/integrity";
 import { isObjectName } from "@coracle/base/quote";
 import { shardOfStatefulSet } from "@coracle/kube/shards";
 import type { Annotations, LeftClaim, Member, Survey } from "./types.ts";
@@ -80,11 +81,15 @@ function groupOf(
   return { lease, annotations: leases.get(lease), answering, silent, ready, podless };
 }
 
-/** Adds the silent members to those that are given up. The others would wait for them, and at a first start for any PVC. */
+/**
+ * Adds the silent members to those that are given up. The others would wait for them, and at a first start also for any
+ * PVC, and for a member that can't start on its disk.
+ */
 export function withoutSilent(group: Group, changes: Readonly<Record<string, string | null>>) {
-  const { annotations, podless } = group;
+  const { annotations, answering, podless } = group;
+  const outside = namesOf(answering.filter(({ witness }) => isOutsideShard(witness)));
   const isFirstStart = !{ ...annotations, ...changes }[IN_SYNC];
-  const silent = [...group.silent, ...(isFirstStart ? podless.map(({ pod }) => pod) : [])];
+  const silent = [...group.silent, ...(isFirstStart ? [...podless.map(({ pod }) => pod), ...outside] : [])];
   if (silent.length === 0) return changes;
   const before = { ...annotations, ...changes }[WRITTEN_OFF]?.split(",").filter(isObjectName) ?? [];
   return { ...changes, [WRITTEN_OFF]: [...new Set([...before, ...silent])].join() };

@@ -62,13 +62,10 @@ function consentSteps(survey: Survey, shard: number | undefined): Step[] {
     const { kind, name, needsRestart } = consent;
     const waiting = members.filter((each) => consent.members.includes(each.name));
     const annotations = Object.fromEntries(consent.words.map(annotationIn));
-    const findings = waiting.flatMap(
-      ({ name: member, witness }) => witness?.missing.map(({ reason }) => `${member}: ${reason}`) ?? [],
-    );
     const [group] = groupsOf({ ...survey, members }, waiting);
     const emptiedShard = needsRestart && members.some((each) => each.shard) ? consent.shard : undefined;
     if (kind === "lease" && group?.lease === name)
-      return { ...leaseStep(group, annotations, findings), needsRestart, emptiedShard };
+      return { ...leaseStep(group, annotations, lacksOf(group.answering)), needsRestart, emptiedShard };
     if (kind === "lease" || name !== survey.configMap)
       throw refusal(`${consent.members[0]} names ${kind}/${name}, which is not its witness in this installation.`);
     // One that does not wait for the consent is still opening its disk, which may have the data.
@@ -79,10 +76,13 @@ function consentSteps(survey: Survey, shard: number | undefined): Step[] {
       annotations,
       members: consent.members,
       silent: consent.isOwnDataOnly ? [] : silentAmong(decided),
-      findings,
+      findings: lacksOf(waiting),
     };
   });
 }
+
+const lacksOf = (members: readonly Member[]): string[] =>
+  members.flatMap(({ name, witness }) => witness?.missing.map(({ reason }) => `${name}: ${reason}`) ?? []);
 
 /** For a member whose disk is gone, and for which the others wait. */
 export function planWriteOff(survey: Survey, lost: string, shard?: number): Step[] {

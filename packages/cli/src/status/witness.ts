@@ -96,7 +96,7 @@ export function dataLossOf(
     return `${restore}${areAllShardsLost ? flagFor(...consents) : ` --shard ${consent.shard}${flagFor(consent)}`}`;
   });
   const accepts = consents.flatMap((consent) => [
-    `${kubectl} annotate --overwrite ${consent.kind} ${consent.name} ${wordsOf(consent, claims).join(" ")}`,
+    `${kubectl} annotate --overwrite ${consent.kind} ${consent.name} ${wordsOf(consent, claims, members).join(" ")}`,
     ...(consent.needsRestart ? [`${kubectl} delete pod ${consent.members.join(" ")}`] : []),
   ]);
   return {
@@ -116,9 +116,16 @@ const needsNewDisks = ({ kind, words }: Consent): boolean =>
 export const OLD_PVCS_CAUTION =
   "--delete-old-pvcs lets the restore delete the PVCs with old data. They may have writes that the backup lacks, so copy them first.";
 
-/** Members that begin empty would wait for every pod that has a PVC. */
-function wordsOf({ words, needsRestart, shard }: Consent, claims: readonly LeftClaim[]): readonly string[] {
-  const absent = claims.filter((claim) => claim.shard === shard).map(({ pod }) => pod);
+/** Members that begin empty would wait for every pod that has a PVC, also for one that can't start on it. */
+function wordsOf(
+  { words, needsRestart, shard }: Consent,
+  claims: readonly LeftClaim[],
+  members: readonly MemberWitness[],
+): readonly string[] {
+  const absent = [
+    ...claims.filter((claim) => claim.shard === shard).map(({ pod }) => pod),
+    ...members.filter((each) => isOutsideShard(each) && each.shard === shard).map(({ member }) => member),
+  ];
   if (!needsRestart || absent.length === 0) return words;
   return words.map((word) => (word === `${WRITTEN_OFF}-` ? `${WRITTEN_OFF}=${absent.join()}` : word));
 }
