@@ -11,6 +11,8 @@ import type { Base, Branch, Catalogue } from "./types.ts";
 export interface Route extends TimeRange {
   readonly base: Base;
   readonly branch: Branch | undefined;
+  /** In a plan: the entries after it are known to be later than its moment. */
+  readonly lastIndex?: number;
 }
 
 /** A new shard that is empty this soon is taken to have been empty from its start. */

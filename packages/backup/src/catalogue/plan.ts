@@ -6,6 +6,7 @@
 import { formatTime } from "@coracle/base";
 import { BackupError } from "../errors.ts";
 import { catalogueFolder, type Mismatch, spanId } from "../format/names.ts";
+import { passesThrough } from "./branches.ts";
 import { chooseStore, momentIn, outOfRange, type RecoveryTarget } from "./choose.ts";
 import {
   allShards,
@@ -52,11 +53,30 @@ export function planRecovery(catalogues: readonly Catalogue[], wanted: RecoveryT
   if (toTimeMs !== undefined && timeMs !== toTimeMs)
     warnings.push(`This system archives no log. Its last backup before that time is of ${formatTime(timeMs)}.`);
   const routes = shards.flatMap((each) => {
-    const [best, ...others] = routesOf(catalogue, each).filter((route) => contains(route, timeMs));
+    const [best, ...others] = routesOf(catalogue, each)
+      .filter((route) => contains(route, timeMs))
+      .map((route) => ({ ...route, lastIndex: lastIndexAt(catalogue, route, timeMs) }))
+      .sort((a, b) => Number(isBaseTooLate(a)) - Number(isBaseTooLate(b)));
     return best ? [[best, ...others] as const] : [];
   });
   return { catalogue, timeMs, isNewest: toTimeMs === undefined, routes, warnings };
 }
+
+/**
+ * A restore archives the present beside the agent, and so ends a branch at the moment that undoes it. What follows that
+ * branch came later, also if a member whose clock is behind has dated it earlier.
+ */
+function lastIndexAt({ branches }: Catalogue, { branch }: Route, timeMs: number): number {
+  if (!branch) return Infinity;
+  const soon = { fromMs: timeMs, toMs: Math.min(timeMs + MAX_LAG_MS, branch.tip.untilMs - 1) };
+  const ended = branches.filter(
+    ({ shard, timeline, tip }) =>
+      shard === branch.shard && contains(soon, tip.untilMs) && passesThrough(branch, timeline, tip.position),
+  );
+  return Math.min(...ended.map(({ tip }) => tip.position.index));
+}
+
+const isBaseTooLate = ({ base, lastIndex = Infinity }: Route): boolean => base.facts.position.index > lastIndex;
 
 /** Throws if the target is known to differ from the store, unless both store and time were named. Returns why it does. */
 function checkMismatches(catalogue: Catalogue, { store, shard, toTimeMs }: RecoveryTarget): Mismatch | undefined {

@@ -40,7 +40,8 @@ export class HistoryReader {
     };
     this.route = route;
     this.#access = access;
-    this.#bounds = { afterIndex: facts.position.index, lastIndex: Infinity, timeMs: Infinity, ...end };
+    const { lastIndex = Infinity } = route;
+    this.#bounds = { afterIndex: facts.position.index, lastIndex, timeMs: Infinity, ...end };
     this.history = {
       shard,
       base: { ...facts, files: files.map(({ name }) => name) },

@@ -233,3 +233,17 @@ test("a rebuild that can't fit is refused before it begins, with the size that i
     "needs about 21 B on your machine, and 5 B are free",
   );
 });
+
+test("a moment at which a second writer has ended lacks what came later, by however slow a clock", async () => {
+  const world = new World();
+  world.start({ intervalMs: 5000 });
+  await world.run(100);
+  await world.write("a");
+  const [second, endMs] = [world.start(), world.now()];
+  await world.run(100);
+  second.kill();
+  world.store.write("b", 0, endMs - 400);
+  await world.run(10_000);
+  expect(await world.restore({ toTimeMs: endMs - 1 })).toBe("a");
+  expect(await world.restore()).toBe("ab");
+});
