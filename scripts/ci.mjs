@@ -103,23 +103,18 @@ async function runFiles(files) {
 /** @param {readonly string[]} paths */
 async function runPaths(paths) {
   const fingerprints = new Map(paths.map((path) => [path, fingerprintOf(path)]));
-  /** @param {Iterable<[string, { seconds: number, hasPassed: boolean }]>} results */
-  const remember = (results) => {
+  await runPart(`long tests: ${paths.length} of ${listed.length} files`, () => {
+    const { hasPassed, results } = runLongTests(paths);
     const run = history.runs + 1;
     const entries = [...results].map(([path, { seconds, hasPassed }]) => [
       path,
       { run, fingerprint: fingerprints.get(path), seconds, hasPassed },
     ]);
     addToHistory(run, Object.fromEntries(entries));
-  };
-  await runPart(`long tests: ${paths.length} of ${listed.length} files`, () => {
-    const { hasPassed, results } = runLongTests(paths);
-    remember(results);
     for (const [path, result] of results) if (result.hasPassed) measured.files[path] = result.seconds;
-    // This includes those whose process has crashed.
+    // Those without a result keep their history. As failures, they would all be required in the next run.
     const others = paths.filter((path) => !(path in measured.files));
     failed.push(...others.map((path) => failureOf(path, results.get(path))));
-    remember(others.map((path) => [path, { seconds: 0, hasPassed: false }]));
     return hasPassed && others.length === 0;
   });
   for (const path of paths) started.add(path);

@@ -89,7 +89,7 @@ function runQuickTests(failed) {
 export const runLongTests = (paths) => runTests(["run", "--silent", "test:long", "--", ...paths]);
 
 /**
- * `results` lacks a file whose process has crashed.
+ * `results` lacks the files that have not started, as after Ctrl-C.
  *
  * @param {readonly string[]} args Of npm.
  * @returns {{ hasPassed: boolean, results: Map<string, Result> }}

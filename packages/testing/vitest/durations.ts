@@ -18,18 +18,22 @@ function firstFailureOf(module: TestModule): string | undefined {
     .slice(0, MAX_FAILURE_CHARACTERS);
 }
 
-/** Appends a line of JSON for each test file that ends: its path, how long it took, and whether it has passed. */
-export const resultsReporter = (file: string): Reporter => ({
-  onTestModuleEnd(module: TestModule): void {
-    const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
-    const seconds = (prepareDuration + setupDuration + collectDuration + duration) / 1000;
-    const path = relative(module.project.config.root, module.moduleId);
-    appendFileSync(
-      file,
-      `${JSON.stringify([path, { seconds, hasPassed: module.ok(), failure: firstFailureOf(module) }])}\n`,
-    );
-  },
-});
+/**
+ * Appends a line of JSON when a test file starts, and one when it ends: its path, how long it took, and whether it has
+ * passed. The last line of a file counts.
+ */
+export function resultsReporter(file: string): Reporter {
+  const append = (module: TestModule, result: { seconds: number; hasPassed: boolean; failure?: string }): void =>
+    appendFileSync(file, `${JSON.stringify([relative(module.project.config.root, module.moduleId), result])}\n`);
+  return {
+    onTestModuleQueued: (module) => append(module, { seconds: 0, hasPassed: false, failure: "It has not ended." }),
+    onTestModuleEnd(module) {
+      const { prepareDuration, setupDuration, collectDuration, duration } = module.diagnostic();
+      const seconds = (prepareDuration + setupDuration + collectDuration + duration) / 1000;
+      append(module, { seconds, hasPassed: module.ok(), failure: firstFailureOf(module) });
+    },
+  };
+}
 
 /**
  * An EVM reserves so much memory that V8 collects the whole heap for every second one. So their tests go first in a
