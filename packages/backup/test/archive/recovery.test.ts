@@ -234,16 +234,24 @@ test("a rebuild that can't fit is refused before it begins, with the size that i
   );
 });
 
-test("a moment at which a second writer has ended lacks what came later, by however slow a clock", async () => {
-  const world = new World();
-  world.start({ intervalMs: 5000 });
-  await world.run(100);
-  await world.write("a");
-  const [second, endMs] = [world.start(), world.now()];
-  await world.run(100);
-  second.kill();
-  world.store.write("b", 0, endMs - 400);
-  await world.run(10_000);
-  expect(await world.restore({ toTimeMs: endMs - 1 })).toBe("a");
-  expect(await world.restore()).toBe("ab");
-});
+test.each([
+  { later: "an entry", periodMs: 60_000 },
+  { later: "a base backup", periodMs: 5000 },
+])(
+  "the moment at which a second writer has ended lacks $later that a slow clock dates earlier",
+  async ({ periodMs }) => {
+    const world = new World();
+    const source = world.store.source();
+    const takeBase = async (...args) => ({ ...(await source.takeBase(...args)), timeMs: world.now() - 400 });
+    world.start({ intervalMs: 5000, schedule: every(periodMs), source: { ...source, takeBase } });
+    await world.run(3800);
+    await world.write("a");
+    const [second, endMs] = [world.start(), world.now()];
+    await world.run(100);
+    second.kill();
+    world.store.write("b", 0, endMs - 400);
+    await world.run(10_000);
+    expect(await world.restore({ toTimeMs: endMs - 1 })).toBe("a");
+    expect(await world.restore()).toBe("ab");
+  },
+);
