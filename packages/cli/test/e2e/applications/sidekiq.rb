@@ -1,5 +1,7 @@
 # A producer and a worker with default settings. See ../kvstore-applications.test.ts for what it prints.
 $stdout.sync = true
+# A warning for each job would bury the errors that explain a failure.
+Redis.silence_deprecations = true
 
 class NumberedJob
   include Sidekiq::Worker
