@@ -113,6 +113,26 @@ describe("while the former primary relays", () => {
     expect((await subscriber.sendLine("ping"))[0]).toContain("extra");
   });
 
+  it.each([
+    { line: "brpop late 300", replies: ["*-1"], left: 1 },
+    { line: "brpop late 300; brpop late 300", replies: ["*-1", expect.stringContaining("job")], left: 0 },
+  ])("a pop whose timeout runs out during the switchover takes nothing: $line", async ({ line, replies, left }) => {
+    const first = await group.settled();
+    using worker = await connectTo(first);
+    const popped = worker.sendLine(line);
+    await untilBlocked(first);
+    const add = vi.spyOn(Drain.prototype, "add").mockImplementationOnce(() => {});
+    onTestFinished(() => add.mockRestore());
+    const second = await switchOver();
+    await until(() => add.mock.calls.length > 0);
+    await callOn(second, "LPUSH", "late", "job");
+    const [held] = add.mock.calls[0];
+    held.session.client.blockedSince -= 300_000;
+    add.mock.contexts[0].add(held);
+    expect(await popped).toEqual(replies);
+    expect(await callOn(second, "DEL", "late")).toBe(left);
+  });
+
   it("a connection counts as a fetcher if it was blocked, or begins with a blocking command", async () => {
     const first = await group.settled();
     using blocked = await connectTo(first);

@@ -14,7 +14,7 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Installation, install } from "./installation.ts";
 
-/** What the manifests request. With a tenth, pauses come close to Sidekiq's timeout of five seconds. */
+/** What the manifests request. */
 const CORES = 0.25;
 const SERVICE_LAG_MS = 2000;
 const PORT = 5555;

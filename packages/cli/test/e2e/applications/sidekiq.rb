@@ -1,7 +1,9 @@
-# A producer and a worker with default settings. See ../kvstore-applications.test.ts for what it prints.
+# A producer and a worker. See ../kvstore-applications.test.ts for what it prints.
 $stdout.sync = true
 # A warning for each job would bury the errors that explain a failure.
 Redis.silence_deprecations = true
+# On a slow machine, a switchover can outlast the default of five seconds. Sidekiq would then send its commands again.
+Sidekiq.configure_server { |config| config.redis = { network_timeout: 30 } }
 
 class NumberedJob
   include Sidekiq::Worker

@@ -98,12 +98,14 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
       (await runUntilBlocked(session, calls, (args, context) => {
         const request = denialOf(session, args) ?? parse(args);
         if (request instanceof ReplyError) return asCommandResult(request);
+        if (hasTimedOut(session, request)) return { reply: undefined, operations: [] };
         const { reply, operations } = tryOnce(request, session, args, context);
         return { reply: reply === request.timeoutReply && request.timeoutMs >= 0 ? undefined : reply, operations };
       })) ?? [await command.run(session, calls[0] as Args)],
     run: async (session, args) => {
       const request = denialOf(session, args) ?? parse(args);
       if (request instanceof ReplyError) return request;
+      if (hasTimedOut(session, request)) return NULL_ARRAY;
       const first = await firstAttempt(request, session, (context) => tryOnce(request, session, args, context));
       // `timeoutReply` also means that the attempt found nothing.
       if (first !== request.timeoutReply || request.timeoutMs < 0 || session.hasLeft) return first;
@@ -126,6 +128,10 @@ export function blocking({ parse, ...definition }: BlockingDefinition): SessionC
   };
   return command;
 }
+
+/** Whether a switchover has taken the rest of a blocked command's time. Its client may give up before an item arrives. */
+const hasTimedOut = ({ client: { blockedSince } }: Session, { timeoutMs }: BlockingRequest): boolean =>
+  blockedSince !== undefined && timeoutMs > 0 && performance.now() - blockedSince >= timeoutMs;
 
 /**
  * Runs `take`. If that exceeds its time slice (`LONG`), its changes are dropped and `takeLong` runs asynchronously.
