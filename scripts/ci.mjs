@@ -1,6 +1,6 @@
 // @ts-check
 /** The checks and tests of CI. `.ci/run` calls this once it has installed their programs and built the checkout. */
-import { setTimeout } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { changedPaths, fingerprintOf, headCommit } from "./ci/changes.mjs";
 import { BUDGET_SECONDS, CORE, inTurn, isNightly, isRequired, nextRound, partsOf } from "./ci/plan.mjs";
@@ -88,8 +88,9 @@ async function runPart(name, work) {
   const before = elapsedSeconds();
   const hasPassed = work();
   const seconds = elapsedSeconds() - before;
-  // The work has blocked the event loop, so only now can a signal be handled.
-  await setTimeout(10);
+  // The work has blocked the event loop. A signal is handled between the loop's timers and its immediates.
+  await setTimeout();
+  await setImmediate();
   parts.push({ name, seconds, hasPassed });
   return hasPassed ? seconds : undefined;
 }

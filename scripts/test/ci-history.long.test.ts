@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { root, tempDir } from "@coracle/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-/** Two of these run at once. */
+/** Two of these run at once. The last would take minutes, so the signal can't come too late. */
 const FILES = [
   "packages/bft/test/hang.simulation.test.ts",
   "packages/raft/test/catch-up.simulation.test.ts",
@@ -15,6 +15,7 @@ const FILES = [
   "systems/kvstore/test/standby-settle.simulation.test.ts",
   "systems/mojave/test/exit/claims.simulation.test.ts",
   "systems/mojave/test/exit/simulation.test.ts",
+  "scripts/test/whole-store.long.test.ts",
 ];
 
 const cache = tempDir(beforeAll, afterAll);
