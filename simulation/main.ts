@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { messageOf } from "@coracle/base";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { FAULTS } from "../bench/lifetime/steps/life.ts";
-import { parseSequence } from "../bench/lifetime/steps/sequence.ts";
-import { TOPICS } from "../bench/lifetime/steps/swarm.ts";
+import { checkSequence } from "../bench/lifetime/steps/sequence.ts";
+import { storeNamed } from "../bench/lifetime/steps/stores.ts";
 import { bundlePrograms } from "./bundle.ts";
+import { STEPS_HELP } from "./help.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Order, Result } from "./operator.ts";
 import { Pairs } from "./pairs.ts";
@@ -23,17 +24,7 @@ function count(text: string): number {
   throw new InvalidArgumentError("It must be a number, 0 or more.");
 }
 
-function knownSteps(text: string): string {
-  try {
-    parseSequence(text);
-    return text;
-  } catch (error) {
-    throw new InvalidArgumentError(messageOf(error));
-  }
-}
-
-const topics = Object.entries(TOPICS).map(([name, { steps }]) => `  ${name}: ${steps.join(" ")}`);
-const options = new Command("npm run simulate --")
+const command = new Command("npm run simulate --")
   .description("Runs a store, its archive and an operator on a simulated clock, disk, network and cluster.")
   .addOption(new Option("--system <name>", "the store").choices(["whitewater", "kvstore"]).default("whitewater"))
   .addOption(new Option("--mutant <name>", "put this bug back, in its own store").choices(Object.keys(MUTANTS)))
@@ -41,25 +32,32 @@ const options = new Command("npm run simulate --")
   .option("--seed <number>", "the first seed (default: a random one)", count)
   .option("--seeds <number>", "run at least so many", count, 1)
   .option("--steps <number>", "how many steps each seed draws", count, 20)
-  .option("--play <steps>", "these steps instead, as a run has printed them", knownSteps)
+  .option("--play <steps>", "these steps instead, as a run has printed them")
   .option("--no-shrink", "don't look for fewer steps that show a fault")
   .option("--keep-going", "go on with the next seed after a fault")
-  .addHelpText("after", `\nSteps, by topic:\n${topics.join("\n")}\nbench/lifetime/steps/table.ts has their arguments.`)
+  .addHelpText("after", STEPS_HELP)
   .exitOverride(({ exitCode }) => process.exit(exitCode && WRONG_CALL))
-  .parse()
-  .opts<{
-    system: string;
-    mutant?: string;
-    minutes?: number;
-    seed?: number;
-    seeds: number;
-    steps: number;
-    play?: string;
-    shrink: boolean;
-    keepGoing?: true;
-  }>();
+  .parse();
+const options = command.opts<{
+  system: string;
+  mutant?: string;
+  minutes?: number;
+  seed?: number;
+  seeds: number;
+  steps: number;
+  play?: string;
+  shrink: boolean;
+  keepGoing?: true;
+}>();
 
 const system = MUTANTS[options.mutant ?? ""]?.system ?? options.system;
+if (system !== options.system && command.getOptionValueSource("system") === "cli")
+  command.error(`The mutant ${options.mutant} is a bug of ${system}. Leave out --system.`);
+try {
+  if (options.play !== undefined) checkSequence(storeNamed(system), options.play);
+} catch (error) {
+  command.error(`--play: ${messageOf(error)}`);
+}
 const subject = options.mutant ? `--mutant ${options.mutant}` : `--system ${system}`;
 const root = process.cwd();
 const out = join(root, "bench/out");
@@ -84,12 +82,14 @@ async function play(seed: number, steps = options.play ?? "") {
     console.error(`Seed ${seed} could not be played.\n${stderr}`);
     process.exit(WRONG_CALL);
   }
-  const { played, faults, names } = JSON.parse(stdout) as Result;
+  const { played, faults, spared, names } = JSON.parse(stdout) as Result;
   const unplayable = options.play !== undefined && faults.find(({ kind }) => kind === "input");
   if (unplayable) {
     console.error(`Step ${played.length}, ${played.at(-1)}, can't be played. ${unplayable.text}`);
     process.exit(WRONG_CALL);
   }
+  for (const number of options.play === undefined ? [] : spared)
+    console.error(`Step ${number}, ${played[number - 1]}, has ended before its mishap. Other seeds have other timing.`);
   const findings = [
     ...crashes.map((text) => `A process has crashed.\n${text}`),
     ...faults.map(({ kind, text }) => `After step ${played.length}, ${FAULTS[kind]}.\n${text}`),
@@ -105,7 +105,7 @@ async function explain(seed: number, found: Awaited<ReturnType<typeof play>>): P
   const fails = async (steps: readonly string[]) => {
     const result = await play(seed, steps.join(" "));
     if (kindOf(result.finding) !== kindOf(found.finding)) return undefined;
-    console.log(`  It also fails in ${result.played.length} steps.`);
+    console.log(`  It also fails with '${result.played.join(" ")}', trace ${result.trace}.`);
     shortest = result;
     return result.played;
   };

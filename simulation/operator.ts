@@ -16,7 +16,7 @@ export interface Order {
   readonly play: string;
 }
 
-export interface Result extends Pick<Outcome, "faults"> {
+export interface Result extends Pick<Outcome, "faults" | "spared"> {
   readonly played: readonly string[];
   /** Of all steps that a seed may draw. */
   readonly names: readonly string[];
@@ -51,6 +51,7 @@ const outcome = await playOn(system, {
 });
 const result: Result = {
   faults: outcome.faults,
+  spared: outcome.spared,
   played: outcome.played.map((step) => formatSequence([step])),
   names: Object.entries(STEPS).flatMap(([name, step]) => (swarmWeightOf(step) > 0 ? name : [])),
 };

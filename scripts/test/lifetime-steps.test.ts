@@ -1,7 +1,7 @@
 import { Random } from "@coracle/sim";
 import { describe, expect, it } from "vitest";
 import { Ledger, NOTHING } from "../../bench/lifetime/steps/ledger.ts";
-import { drawSequence, formatSequence, parseSequence } from "../../bench/lifetime/steps/sequence.ts";
+import { checkSequence, drawSequence, formatSequence, parseSequence } from "../../bench/lifetime/steps/sequence.ts";
 import { STORES } from "../../bench/lifetime/steps/stores.ts";
 import { drawSwarm, swarmWeightOf, TOPICS } from "../../bench/lifetime/steps/swarm.ts";
 import { STEPS } from "../../bench/lifetime/steps/table.ts";
@@ -99,6 +99,7 @@ describe("the steps", () => {
       return formatSequence(drawSequence(store, 20, random, false, drawSwarm(store, seed, random)));
     });
     expect(texts.join(" ")).toMatch(/!power-loss:\d+,\w+/);
+    for (const text of texts) checkSequence(store, text);
     for (const text of texts) expect(formatSequence(parseSequence(text))).toBe(text);
   });
 
@@ -113,7 +114,16 @@ describe("the steps", () => {
     ["backup:", '"backup:" is no step.'],
     ["backup!flood", '"flood" is no mishap.'],
     ["backup!failover", '"failover" is no mishap.'],
-  ])("don't include %s", (text, message) => {
-    expect(() => parseSequence(text)).toThrow(message);
+    ["snapshot!kill", '"snapshot" takes no mishap.'],
+    ["", "No step is named."],
+    ["backup:1", '"backup:1" is not like backup.'],
+    ["members:many", '"members:many" is not like members:COUNT.'],
+    ["old-all:0", "is not like old-all[:restore|accept[,BACK]]."],
+    ["backup!power-loss:3", '"power-loss:3" is not like power-loss:SECONDS,TARGET.'],
+    ["empty-most", '"empty-most" is only for --system whitewater.'],
+    ["members:4 empty-one:3 members:2 empty-one:2", 'At "empty-one:2", the store has only the members 0 to 1.'],
+    ["backup!pause:1,3", 'At "pause:1,3", the store has only the members 0 to 2.'],
+  ])("of kvstore don't include '%s'", (text, message) => {
+    expect(() => checkSequence(STORES[0], text)).toThrow(message);
   });
 });

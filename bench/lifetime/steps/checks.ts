@@ -53,7 +53,8 @@ async function checkStore(life: Life) {
   const content = await untilAgreed(life);
   const timeMs = Date.now();
   const mismatches = ledger.compare(content, ledger.at(timeMs));
-  if (mismatches.length > 0) life.report("lost", `Of ${content.size}, ${describeMismatches(mismatches)}.`);
+  if (mismatches.length > 0)
+    life.report("lost", `${describeMismatches(mismatches)}. The store has ${content.size} keys.`);
   ledger.addCheck(timeMs, content);
   return { size: content.size, timeMs };
 }

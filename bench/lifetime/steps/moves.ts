@@ -111,6 +111,7 @@ export const MOVES: Readonly<Record<string, Step>> = {
       await follow(life);
     },
     {
+      usage: "[COUNT[,last]]",
       swarmWeight: 1,
       draw: ({ shards }, random) => [1 + random.int(5), ...(shards > 1 && random.chance(0.5) ? ["last"] : [])],
     },
@@ -161,7 +162,12 @@ export const MOVES: Readonly<Record<string, Step>> = {
       }
       await changePlaces(life, await life.site.replicas());
     },
-    { swarmWeight: 2, when: () => true, draw: (_, random) => [random.pick(["command", "agent"])] },
+    {
+      usage: "[command|agent]",
+      swarmWeight: 2,
+      when: () => true,
+      draw: (_, random) => [random.pick(["command", "agent"])],
+    },
   ),
   /** All pods of the store vanish, and come back once the standby is promoted. */
   disaster: step(

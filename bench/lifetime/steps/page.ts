@@ -9,6 +9,8 @@ export interface Outcome {
   /** The commands that `status` has advised. */
   readonly advised: string[];
   readonly mishaps: Mishap[];
+  /** The numbers of the steps whose mishap has found no command at work. */
+  readonly spared: number[];
   readonly acknowledged: number;
   /** How often the archive's newest moment was rebuilt, and found right. */
   readonly rebuilt: number;
@@ -23,12 +25,13 @@ function tally(names: readonly string[]): string {
 const block = (text: string): string => text.trim().replace(/^(?=.)/gm, "    ");
 
 export function describeOutcome(system: string, options: { seed: number; transcript: string }, outcome: Outcome) {
-  const { played, faults, advised, mishaps, acknowledged, rebuilt, isInterrupted } = outcome;
+  const { played, faults, advised, mishaps, spared, acknowledged, rebuilt, isInterrupted } = outcome;
   const actions = played.flat();
   const counts = {
     steps: played.length,
     "with two at once": actions.length - played.length,
     "commands that met a mishap": mishaps.length,
+    "mishaps that came too late": spared.length,
     "acknowledged writes": acknowledged,
     "moments rebuilt from the archive": rebuilt,
     faults: faults.length,

@@ -16,9 +16,17 @@ import { Ledger } from "./ledger.ts";
 import { Fault, type Life, type Mishap } from "./life.ts";
 import { install, recover } from "./operator.ts";
 import { describeOutcome, type Outcome } from "./page.ts";
-import { type Action, drawSequence, FIRST_MEMBERS, formatSequence, parseSequence, stepOf } from "./sequence.ts";
+import {
+  type Action,
+  checkSequence,
+  drawSequence,
+  FIRST_MEMBERS,
+  formatSequence,
+  parseSequence,
+  stepOf,
+} from "./sequence.ts";
 import { type Recorder, Site } from "./site.ts";
-import { STORES, type Store } from "./stores.ts";
+import { type Store, storeNamed } from "./stores.ts";
 import { drawSwarm } from "./swarm.ts";
 import { Writer } from "./writer.ts";
 
@@ -55,19 +63,27 @@ export const playSteps = (
   options: Omit<PlayOptions, "record" | "startCluster"> & { readonly transcript: string },
 ) =>
   withCleanup(async () => {
+    if (options.play) checkSequence(storeNamed(system), options.play);
     const outcome = await playOn(system, { ...options, startCluster, record: openTranscript(options.transcript) });
     return { faults: outcome.faults, paragraphs: describeOutcome(system, options, outcome) };
   });
 
 export async function playOn(system: string, options: PlayOptions): Promise<Outcome> {
-  const store = STORES.find(({ name }) => name === system);
-  if (!store) throw new RangeError(`Only ${STORES.map(({ name }) => name).join(" and ")} have steps.`);
+  const store = storeNamed(system);
   const random = new Random(options.seed);
   const drawing = random.fork();
   const weights = options.isSwarm ? drawSwarm(store, options.seed, drawing) : undefined;
   const drawn = drawSequence(store, options.steps, drawing, options.previous !== undefined, weights);
   const sequence = options.play ? parseSequence(options.play) : drawn;
-  const outcome: Outcome = { played: [], faults: [], advised: [], mishaps: [], acknowledged: 0, rebuilt: 0 };
+  const outcome: Outcome = {
+    played: [],
+    faults: [],
+    advised: [],
+    mishaps: [],
+    spared: [],
+    acknowledged: 0,
+    rebuilt: 0,
+  };
   console.error(formatSequence(sequence));
   await withCleanup(async () => {
     const stop = new AbortController();
@@ -134,10 +150,14 @@ async function begin(store: Store, options: PlayOptions, random: Random, outcome
 const mishapOf = ({ mishap }: Action): Mishap | undefined =>
   typeof mishap === "object" ? (life) => stepOf(mishap).run(life, mishap.args) : mishap;
 
-async function play(life: Life, actions: readonly Action[], { played, advised }: Outcome): Promise<void> {
+async function play(
+  life: Life,
+  actions: readonly Action[],
+  { played, advised, mishaps, spared }: Outcome,
+): Promise<void> {
   const { site, random } = life;
   const { signal } = site.cluster;
-  const [startMs, advisedBefore] = [Date.now(), advised.length];
+  const [startMs, advisedBefore, mishapsBefore] = [Date.now(), advised.length, mishaps.length];
   const title = `${played.push(actions)}. ${formatSequence([actions])}`;
   site.record("step", title);
   life.writer.hurry();
@@ -149,6 +169,7 @@ async function play(life: Life, actions: readonly Action[], { played, advised }:
   };
   await Promise.all(actions.map(perform));
   await recover(life);
+  if (mishaps.length === mishapsBefore && actions.some(({ mishap }) => mishap)) spared.push(played.length);
   const facts = [`${await check(life)} keys`, `${Math.round((Date.now() - startMs) / 1000)} s`];
   // The next step could hide that the store is about to close.
   if (!life.isAgentAway && (await isClaimed(life))) {

@@ -156,3 +156,9 @@ const whitewater: Store = {
 };
 
 export const STORES = [kvstore, whitewater];
+
+export function storeNamed(system: string): Store {
+  const store = STORES.find(({ name }) => name === system);
+  if (!store) throw new RangeError(`Only ${STORES.map(({ name }) => name).join(" and ")} have steps.`);
+  return store;
+}

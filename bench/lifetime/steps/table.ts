@@ -1,4 +1,4 @@
-/** The steps. An argument that names a snapshot, a file or a moment counts back from the newest, which is 0. */
+/** The steps. usage.ts explains the notation of their arguments. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -46,6 +46,10 @@ export interface Step {
    * So may a move to the standby. The others come alone.
    */
   readonly kind: "command" | "event" | "loss" | "move" | "alone";
+  /** Its arguments. Default: none. */
+  readonly usage?: string;
+  /** Default: both. */
+  readonly store?: Store["name"];
   /** How often it is drawn, compared with the others. Default: 1. */
   readonly weight?: number;
   /** The same in a swarm, which is what the simulation draws. Default: `weight`. */
@@ -66,11 +70,7 @@ function nthLast<T>(list: readonly T[], maker: string, back: Argument = 0): T {
   return found;
 }
 
-function choiceOf(argument: Argument = "restore"): Loss["choice"] {
-  if (argument === "accept" || argument === "restore") return argument;
-  throw new Fault("input", `Its first argument must be "restore" or "accept".`);
-}
-
+const choiceOf = (argument?: Argument): Loss["choice"] => (argument === "accept" ? "accept" : "restore");
 const snapshotOf = ({ snapshots }: Life, back?: Argument) => nthLast(snapshots, "snapshot", back);
 
 /** Recent ones come more often: theirs is the history that the store has just left. */
@@ -105,8 +105,9 @@ const moveAgent = (isAgentAway: boolean): Step => ({
 export const STEPS: Readonly<Record<string, Step>> = {
   wait: {
     kind: "alone",
+    usage: "SECONDS",
     weight: 0,
-    run: ({ site }, [seconds = 0]) => sleep(1000 * Number(seconds), undefined, { signal: site.cluster.signal }),
+    run: ({ site }, [seconds]) => sleep(1000 * Number(seconds), undefined, { signal: site.cluster.signal }),
   },
   failover: { kind: "event", run: killLeader },
   switchover: { kind: "command", run: command("switchover") },
@@ -121,6 +122,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   /** The PVCs of removed members stay, here and in `reshard`. */
   members: {
     kind: "event",
+    usage: "COUNT",
     weight: 3,
     when: ({ shards }) => shards === 0,
     draw: ({ store, members }, random) => [random.pick(store.memberCounts.filter((count) => count !== members))],
@@ -129,6 +131,8 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   reshard: {
     kind: "command",
+    usage: "COUNT",
+    store: "kvstore",
     weight: 5,
     when: ({ mayShard }) => mayShard,
     draw: ({ shards }) => [shards === 2 ? 1 : 2],
@@ -137,6 +141,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   "replace-disk": {
     kind: "command",
+    usage: "[MEMBER]",
     draw: ({ members }, random) => [random.int(members)],
     run: (life, [ordinal = 0], mishap) =>
       operate(life, ["replace-disk", life.site.system, `${life.site.system}-${ordinal}`, "--yes"], { mishap }),
@@ -166,6 +171,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   "restore-file": {
     kind: "command",
+    usage: "[BACK]",
     weight: 2,
     when: ({ files }) => files > 0,
     draw: ({ files }, random) => [drawBack(files, random)],
@@ -178,6 +184,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   "restore-time": {
     kind: "command",
+    usage: "[BACK]",
     weight: 3,
     when: hasAgent,
     draw: ({ moments }, random) => [drawBack(moments, random)],
@@ -205,6 +212,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   /** With `cold`, the members are stopped for it, and otherwise paused. */
   snapshot: {
     kind: "alone",
+    usage: "[cold]",
     weight: 4,
     draw: (_, random) => (random.chance(0.3) ? ["cold"] : []),
     after: ({ snapshots }) => ({ snapshots: snapshots + 1 }),
@@ -213,6 +221,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   "old-one": {
     needs: ["snapshot"],
     kind: "alone",
+    usage: "[MEMBER[,BACK]]",
     weight: 4,
     when: hasSnapshot,
     draw: ({ members, snapshots }, random) => [random.int(members), drawBack(snapshots, random)],
@@ -220,22 +229,25 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   "empty-one": {
     kind: "alone",
+    usage: "[MEMBER]",
     draw: ({ members }, random) => [random.int(members)],
     run: (life, [ordinal = 0]) => revertOne(life, Number(ordinal)),
   },
   "copy-one": {
     kind: "alone",
+    usage: "MEMBER,MEMBER",
     weight: 0,
     swarmWeight: 2,
     draw({ members }, random) {
       const ordinal = random.int(members);
       return [ordinal, (ordinal + 1 + random.int(members - 1)) % members];
     },
-    run: (life, [ordinal = 0, from = 1]) => copyOne(life, Number(ordinal), Number(from)),
+    run: (life, [ordinal, from]) => copyOne(life, Number(ordinal), Number(from)),
   },
   "old-all": {
     needs: ["snapshot"],
     kind: "loss",
+    usage: "[restore|accept[,BACK]]",
     weight: 6,
     swarmWeight: 3,
     when: hasSnapshot,
@@ -246,6 +258,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   "swap-all": {
     needs: ["snapshot"],
     kind: "loss",
+    usage: "[restore|accept[,BACK]]",
     weight: 0,
     swarmWeight: 10,
     when: hasSnapshot,
@@ -256,21 +269,24 @@ export const STEPS: Readonly<Record<string, Step>> = {
   },
   "empty-all": {
     kind: "loss",
+    usage: "[restore|accept]",
     weight: 4,
     draw: (_, random) => [drawChoice(random)],
     run: (life, [choice]) => revertAll(life, choiceOf(choice)),
   },
   "empty-most": {
     kind: "loss",
+    usage: "[MEMBER]",
+    store: "whitewater",
     weight: 0,
     swarmWeight: 3,
-    when: ({ store }) => store.name === "whitewater",
     draw: ({ members }, random) => [random.int(members)],
     run: (life, [first = 0]) => emptyMost(life, Number(first)),
   },
   /** The installation is lost with its volumes. The operator installs it anew, and restores a moment. With `written`, the client is not kept away. */
   reinstall: {
     kind: "move",
+    usage: "[BACK[,written]]",
     weight: 0,
     swarmWeight: 3,
     when: hasAgent,
@@ -287,27 +303,33 @@ export const STEPS: Readonly<Record<string, Step>> = {
   "old-shard": {
     needs: ["snapshot", "reshard"],
     kind: "loss",
+    usage: "restore|accept,BACK,SHARD",
+    store: "kvstore",
     weight: 6,
     when: (state) => state.shards === 2 && hasSnapshot(state),
     draw: ({ snapshots }, random) => [drawChoice(random), drawBack(snapshots, random), random.int(2)],
-    run: (life, [choice, back, shard = 0]) =>
+    run: (life, [choice, back, shard]) =>
       revertAll(life, choiceOf(choice), { snapshot: snapshotOf(life, back), shard: Number(shard) }),
   },
   "empty-shard": {
     needs: ["reshard"],
     kind: "loss",
+    usage: "restore|accept,SHARD",
+    store: "kvstore",
     weight: 3,
     when: ({ shards }) => shards === 2,
     draw: (_, random) => [drawChoice(random), random.int(2)],
-    run: (life, [choice, shard = 0]) => revertAll(life, choiceOf(choice), { shard: Number(shard) }),
+    run: (life, [choice, shard]) => revertAll(life, choiceOf(choice), { shard: Number(shard) }),
   },
   "bad-entry": {
     kind: "loss",
-    when: ({ store, shards }) => store.name === "kvstore" && shards === 0,
+    store: "kvstore",
+    when: ({ shards }) => shards === 0,
     run: appendBadEntry,
   },
   "bit-flip": {
     kind: "alone",
+    usage: "[MEMBER[,SEED]]",
     draw: ({ members }, random) => [random.int(members), random.int(1000)],
     run: (life, [ordinal = 0, seed = 1]) => flipBit(life, Number(ordinal), Number(seed)),
   },

@@ -7,7 +7,6 @@ import type { Life } from "./life.ts";
 import type { Member } from "./site.ts";
 import type { Argument, State, Step } from "./table.ts";
 
-/** `target` is a member's ordinal, a shard as in "shard1", or "all". */
 function membersNamed({ site }: Life, target: unknown): readonly Member[] {
   const running = site.members.filter(({ isRunning }) => isRunning);
   const isNamed = ({ name, shard }: Member) => name.endsWith(`-${target}`) || target === `shard${shard}`;
@@ -33,6 +32,7 @@ function unlessPodsHaveEnded(error: unknown): void {
 
 const lasting = ({ kind, on, more }: Weather): Step => ({
   kind: "event",
+  usage: on ? "SECONDS" : "SECONDS,TARGET",
   weight: 0,
   swarmWeight: 2,
   when: ({ isAgentAway }) => on !== "agent" || !isAgentAway,
