@@ -46,6 +46,7 @@ export async function runLifetime(system: System, options: RunOptions, journal: 
     stop.abort();
   };
   const onRestart: Observer["onRestart"] = ({ name: member, id }, seconds, cpuSeconds) => {
+    if (signal.aborted) return;
     const sampled = { type: "sample", member, process: id.slice(-8) } as const;
     journal.add({ ...sampled, resource: "time of a restart", value: seconds });
     journal.add({ ...sampled, resource: "CPU time of a restart", value: cpuSeconds });
@@ -82,11 +83,12 @@ async function keepWriting({ system, cluster, workload, betweenSteps }: Installa
     await betweenSteps(() => waitFor(cluster, "a write", () => workload.step()));
 }
 
+/** Drops a sample that ends after the run, since its volumes may have been deleted meanwhile. */
 async function keepSampling({ system, cluster, members }: Installation, journal: Journal, everyMs: number) {
   do {
     for (const member of members.all)
       for (const reading of await sample(member, system.laws.log !== undefined))
-        journal.add({ type: "sample", ...reading });
+        if (!cluster.signal.aborted) journal.add({ type: "sample", ...reading });
   } while (await pause(everyMs, cluster.signal));
 }
 
