@@ -22,6 +22,7 @@ it.runIf(process.platform === "linux")(
 
     const entries = readJournal(file);
     expect(faultsOf(kvstore, entries)).toEqual([]);
+    expect(ofType(entries, "end")).toHaveLength(1);
     expect(entries.slice(-2).map(({ type }) => type)).toEqual(["end", "cost"]);
     expect(ofType(entries, "operation").some(({ wasInterrupted }) => wasInterrupted)).toBe(true);
     const measured = findingsOf(kvstore, entries).filter(({ peak }) => peak > 0);
